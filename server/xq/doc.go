@@ -2,6 +2,8 @@
 // their RESP2 replies, also those of older nodes. The caller supplies the connection, and package
 // errcode recognizes the errors.
 //
+// A command that a caller composes from user input, such as XQ.ALTER, or that only one caller sends, needs no method.
+//
 // A result is the zero value if the server replies with an error.
 //
 // Imported by the command line, the API, the console and the import.

@@ -64,29 +64,3 @@ func groupOf(f redisconn.Fields) Group {
 		Skipped: f.Int("skipped"), Expired: f.Int("expired"), Epoch: f.Int("epoch"),
 	}
 }
-
-// Layout returns the SHARDS and KEY of a topic, or the zero value for a plain stream.
-func (c Client) Layout(stream string) (topic.Spec, error) {
-	reply := c.Do("XQ.LAYOUT", stream)
-	return InfoOf(reply.Val()).Layout, reply.Err()
-}
-
-// Shard is a row of XQ.SHARDS.
-type Shard struct {
-	Shard, Slot, Partition, Length int64
-	Tag                            string
-}
-
-// Shards lists the shards of a topic. With a value of its KEY, it lists only that value's shard.
-func (c Client) Shards(stream, value string) (shards []Shard, _ error) {
-	args := []any{"XQ.SHARDS", stream}
-	if value != "" {
-		args = append(args, value)
-	}
-	rows, err := c.Do(args...).Slice()
-	for _, row := range rows {
-		f := redisconn.FieldsOf(row)
-		shards = append(shards, Shard{f.Int("shard"), f.Int("slot"), f.Int("partition"), f.Int("length"), f.Text("tag")})
-	}
-	return shards, err
-}

@@ -145,16 +145,15 @@ func (a *Admin) Seek(ctx context.Context, stream, group string, position streams
 
 // Pause stops the deliveries of a group, for a time if it is not zero.
 func (a *Admin) Pause(ctx context.Context, stream, group string, length time.Duration) (Done, error) {
-	args, until := []any{"XQ.PAUSE", stream, group}, ""
-	if length != 0 {
-		args, until = append(args, length.Milliseconds()), " for "+formatMillis(length.Milliseconds())
+	if ms := length.Milliseconds(); length != 0 {
+		return done(0, "Paused group %q for %s.", group, formatMillis(ms)), withUnits(a.XQ(ctx).PauseFor(stream, group, ms))
 	}
-	return done(0, "Paused group %q%s.", group, until), withUnits(a.Do(ctx, args...).Err())
+	return done(0, "Paused group %q.", group), withUnits(a.XQ(ctx).Pause(stream, group))
 }
 
 // Resume ends a pause.
 func (a *Admin) Resume(ctx context.Context, stream, group string) (Done, error) {
-	return done(0, "Resumed group %q.", group), a.Do(ctx, "XQ.RESUME", stream, group).Err()
+	return done(0, "Resumed group %q.", group), a.XQ(ctx).Resume(stream, group)
 }
 
 // DeleteGroup deletes a group.

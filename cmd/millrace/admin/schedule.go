@@ -13,7 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
-	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // Scheduled is an entry that is added to its stream when it is due.
@@ -161,14 +161,14 @@ func (a *Admin) isScheduledInTopic(ctx context.Context, stream, name string, whe
 	if layout, _ := a.XQ(ctx).Layout(stream); layout.Key == "" {
 		return false, nil
 	}
-	for after, due := "", int64(0); ; {
-		rows, err := a.Do(ctx, "XQ.SCHEDULED", stream, due, "+", "AFTER", after, "COUNT", 1000).Slice()
-		if len(rows) == 0 {
+	for last := (xq.Scheduled{}); ; {
+		rows, err := a.XQ(ctx).Scheduled(stream, fmt.Sprint(last.DueMs), last.Name, 1000)
+		if err != nil || len(rows) == 0 {
 			return false, err
 		}
-		for _, row := range rows {
-			if err := redisconn.Scan(redisconn.Value(row), &after, &due); err != nil || after == name {
-				return true, err
+		for _, last = range rows {
+			if last.Name == name {
+				return true, nil
 			}
 		}
 	}

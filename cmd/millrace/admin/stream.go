@@ -120,28 +120,35 @@ func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyFi
 		return Done{}, cmp.Or(err, fmt.Errorf("stream %q already exists: change it with millrace stream set", name))
 	}
 	isTopic := shards != 0 || keyField != ""
-	if err := a.checkNewStream(ctx, name, isTopic, settings); err != nil {
+	err := a.checkNewStream(ctx, name, isTopic, settings)
+	if err != nil {
 		return Done{}, err
 	}
-	const temporary = "millrace-stream-create" // no command creates just an empty stream
-	kind, commands := "stream", [][]any{{"XGROUP", "CREATE", name, temporary, 0, "MKSTREAM"}, {"XGROUP", "DESTROY", name, temporary}}
+	kind := "stream"
 	if isTopic {
-		kind, commands = "topic", [][]any{{"XQ.TOPIC", name, "SHARDS", cmp.Or(shards, 16)}}
-	} else if err := a.Do(ctx, commands[1]...).Err(); errcode.Is(err, errcode.NoPerm) {
+		kind, err = "topic", a.XQ(ctx).CreateTopic(name, cmp.Or(shards, 16), keyField)
+	} else {
+		err = a.createEmpty(ctx, name)
+	}
+	if err != nil {
 		return Done{}, err
-	}
-	if keyField != "" {
-		commands[0] = append(commands[0], "KEY", keyField)
-	}
-	for _, command := range commands {
-		if err := a.Do(ctx, command...).Err(); err != nil && !errcode.Is(err, errcode.BusyGroup) {
-			return Done{}, err
-		}
 	}
 	if err := a.alter(ctx, settings, name); err != nil {
 		return Done{}, fmt.Errorf("%s %q was created without its settings (use millrace stream set): %w", kind, name, err)
 	}
 	return done(0, "Created %s %q.", kind, name), nil
+}
+
+// createEmpty uses a temporary group, because no command creates just an empty stream.
+func (a *Admin) createEmpty(ctx context.Context, name string) error {
+	const group = "millrace-stream-create"
+	if err := a.Do(ctx, "XGROUP", "DESTROY", name, group).Err(); errcode.Is(err, errcode.NoPerm) {
+		return err
+	}
+	if err := a.Do(ctx, "XGROUP", "CREATE", name, group, 0, "MKSTREAM").Err(); err != nil && !errcode.Is(err, errcode.BusyGroup) {
+		return err
+	}
+	return a.Do(ctx, "XGROUP", "DESTROY", name, group).Err()
 }
 
 // SetStream changes the retention of a stream.

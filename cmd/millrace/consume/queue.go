@@ -2,9 +2,11 @@ package consume
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // queue is the protocol for a group with ACKWAIT.
@@ -25,22 +27,26 @@ func (w *worker) readGroup(ctx context.Context, n int, options ...any) ([]client
 }
 
 func (q queue) touch(ctx context.Context, ids []any) (owned []any, err error) {
-	results, err := q.heartbeats.Do(ctx, append([]any{"XQ.TOUCH", q.Stream, q.Group, q.Consumer, "IDS", len(ids)}, ids...)...).Int64Slice()
-	for i, result := range results {
-		if result == 1 {
-			owned = append(owned, ids[i])
-		}
+	lost, err := q.heartbeats.XQ(ctx).Touch(q.jobs(ids...))
+	if err != nil {
+		return nil, err
 	}
-	return owned, err
+	return slices.DeleteFunc(slices.Clone(ids), func(id any) bool { return slices.Contains(lost, fmt.Sprint(id)) }), nil
+}
+
+func (q queue) jobs(ids ...any) xq.Jobs {
+	j := xq.Jobs{Stream: q.Stream, Group: q.Group, Consumer: q.Consumer}
+	for _, id := range ids {
+		j.IDs = append(j.IDs, fmt.Sprint(id))
+	}
+	return j
 }
 
 func (q queue) giveBack(ctx context.Context, e *client.Entry, f *Failure) error {
-	how := []any{"SILENT", "IDS", 1, e.ID}
+	var failure xq.Failure
 	if f != nil {
-		how = []any{"FAIL", "IDS", 1, e.ID, "ERROR", f.Text}
+		failure = xq.Failure{Failed: true, Fatal: f.Fatal, Error: f.Text}
 	}
-	if f != nil && f.Fatal {
-		how[0] = "FATAL"
-	}
-	return q.results.Do(ctx, append([]any{"XQ.NACK", q.Stream, q.Group, q.Consumer}, how...)...).Err()
+	_, err := q.results.XQ(ctx).Nack(q.jobs(e.ID), failure)
+	return err
 }

@@ -63,7 +63,7 @@ func Run(ctx context.Context, s *client.Session, o Options) (report *Report, err
 		}
 	}()
 	if o.Shards != 0 {
-		err = s.Do(ctx, "XQ.TOPIC", r.stream, "SHARDS", o.Shards, "KEY", "producer").Err()
+		err = s.XQ(ctx).CreateTopic(r.stream, o.Shards, "producer")
 	}
 	if err := cmp.Or(err, r.createGroup(ctx, s)); err != nil {
 		return nil, err

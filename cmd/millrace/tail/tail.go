@@ -36,7 +36,7 @@ type tail struct {
 // Run writes the entries to out. It reports whether Last has excluded any.
 func Run(ctx context.Context, s *client.Session, o Options, out io.Writer) (limited bool, err error) {
 	t := &tail{Options: o, session: s, out: out}
-	t.trimmed, _ = s.Do(ctx, "XQ.TRIMMED", o.Stream).Text()
+	t.trimmed, _ = s.XQ(ctx).Trimmed(o.Stream)
 	newest, err := s.Newest(ctx, o.Stream)
 	if err != nil {
 		return false, err
@@ -154,7 +154,7 @@ func (t *tail) trimmedPast(ctx context.Context) bool {
 		id, _ := streams.ParseID([]byte(text), 0)
 		return t.cursor.Less(id)
 	}
-	if trimmed, err := t.session.Do(ctx, "XQ.TRIMMED", t.Stream).Text(); err == nil {
+	if trimmed, err := t.session.XQ(ctx).Trimmed(t.Stream); err == nil {
 		changed := trimmed != t.trimmed
 		t.trimmed = trimmed
 		return changed && afterCursor(trimmed)

@@ -101,9 +101,9 @@ func (t *topicTrims) passed(ctx context.Context, s *streams, stream, position st
 	if t.unsupported {
 		return false
 	}
-	trimmed, err := s.do(ctx, "XQ.TRIMMED", stream).Text()
+	trimmed, err := s.xq(ctx).Trimmed(stream)
 	for err != nil && err != redis.Nil && s.awaitRetry(ctx, err) == nil {
-		trimmed, err = s.do(ctx, "XQ.TRIMMED", stream).Text()
+		trimmed, err = s.xq(ctx).Trimmed(stream)
 	}
 	t.unsupported = err != nil
 	if !isHigher(trimmed, position) || trimmed == t.reported {

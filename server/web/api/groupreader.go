@@ -8,6 +8,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 const (
@@ -79,7 +80,7 @@ func (r *groupReader) release(ctx context.Context, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	err := r.do(ctx, "XQ.NACK", appendTexts([]any{r.key, r.group, r.consumer, "SILENT", "IDS", len(ids)}, ids)...).Err()
+	_, err := r.xq(ctx).Nack(xq.Jobs{Stream: r.key, Group: r.group, Consumer: r.consumer, IDs: ids}, xq.Failure{})
 	return err
 }
 

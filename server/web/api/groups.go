@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // groups implements the Groups service. The calls that deliver entries are in consume.go.
@@ -45,41 +46,14 @@ func (g *groups) Acknowledge(ctx context.Context, r *millracev1.AcknowledgeReque
 }
 
 func (g *groups) Release(ctx context.Context, r *millracev1.ReleaseRequest) (*millracev1.ReleaseResponse, error) {
-	mode := "SILENT"
-	switch {
-	case r.Fatal:
-		mode = "FATAL"
-	case r.Failed:
-		mode = "FAIL"
-	}
-	args := appendTexts([]any{r.Stream, r.Group, r.Consumer, mode, "IDS", len(r.Ids)}, r.Ids)
-	if r.DelayMs != 0 {
-		args = append(args, "DELAY", r.DelayMs)
-	}
-	if r.Error != "" {
-		args = append(args, "ERROR", r.Error)
-	}
-	lost, err := g.lostOf(ctx, r.Ids, "XQ.NACK", args)
+	failure := xq.Failure{Failed: r.Failed, Fatal: r.Fatal, DelayMs: r.DelayMs, Error: r.Error}
+	lost, err := g.xq(ctx).Nack(xq.Jobs{Stream: r.Stream, Group: r.Group, Consumer: r.Consumer, IDs: r.Ids}, failure)
 	return &millracev1.ReleaseResponse{Released: int64(len(r.Ids) - len(lost)), Lost: lost}, err
 }
 
 func (g *groups) Extend(ctx context.Context, r *millracev1.ExtendRequest) (*millracev1.ExtendResponse, error) {
-	lost, err := g.lostOf(ctx, r.Ids, "XQ.TOUCH", appendTexts([]any{r.Stream, r.Group, r.Consumer, "IDS", len(r.Ids)}, r.Ids))
+	lost, err := g.xq(ctx).Touch(xq.Jobs{Stream: r.Stream, Group: r.Group, Consumer: r.Consumer, IDs: r.Ids})
 	return &millracev1.ExtendResponse{Lost: lost}, err
-}
-
-// lostOf runs a command that replies with a number per ID, and returns the IDs that the consumer did not own.
-func (g *groups) lostOf(ctx context.Context, ids []string, name string, args []any) (lost []string, err error) {
-	states, err := g.do(ctx, name, args...).Int64Slice()
-	if err != nil {
-		return nil, err
-	}
-	for i, state := range states {
-		if state < 0 && i < len(ids) {
-			lost = append(lost, ids[i])
-		}
-	}
-	return lost, nil
 }
 
 func (g *groups) Pending(ctx context.Context, r *millracev1.PendingRequest) (*millracev1.PendingResponse, error) {

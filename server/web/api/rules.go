@@ -8,17 +8,14 @@ import (
 )
 
 func (g *groups) Pause(ctx context.Context, r *millracev1.PauseRequest) (*millracev1.PauseResponse, error) {
-	args := []any{r.Stream, r.Group}
 	if r.DurationMs != 0 {
-		args = append(args, r.DurationMs)
+		return &millracev1.PauseResponse{}, g.xq(ctx).PauseFor(r.Stream, r.Group, r.DurationMs)
 	}
-	err := g.do(ctx, "XQ.PAUSE", args...).Err()
-	return &millracev1.PauseResponse{}, err
+	return &millracev1.PauseResponse{}, g.xq(ctx).Pause(r.Stream, r.Group)
 }
 
 func (g *groups) Resume(ctx context.Context, r *millracev1.ResumeRequest) (*millracev1.ResumeResponse, error) {
-	err := g.do(ctx, "XQ.RESUME", r.Stream, r.Group).Err()
-	return &millracev1.ResumeResponse{}, err
+	return &millracev1.ResumeResponse{}, g.xq(ctx).Resume(r.Stream, r.Group)
 }
 
 // queuesOf returns a stream's groups by name. It returns none if XQ.INFO

@@ -11,14 +11,7 @@ import (
 )
 
 func (s *streams) CreateTopic(ctx context.Context, r *millracev1.CreateTopicRequest) (*millracev1.CreateTopicResponse, error) {
-	args := []any{r.Stream}
-	if r.Shards != 0 {
-		args = append(args, "SHARDS", r.Shards)
-	}
-	if r.Key != "" {
-		args = append(args, "KEY", r.Key)
-	}
-	err := s.do(ctx, "XQ.TOPIC", args...).Err()
+	err := s.xq(ctx).CreateTopic(r.Stream, int(r.Shards), r.Key)
 	return &millracev1.CreateTopicResponse{}, err
 }
 

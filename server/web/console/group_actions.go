@@ -81,12 +81,12 @@ func skipAll(r *request, p subject) (string, error) {
 }
 
 func pauseGroup(r *request, p subject) (string, error) {
-	err := r.do("XQ.PAUSE", p.Stream, p.Group).Err()
+	err := r.xq().Pause(string(p.Stream), string(p.Group))
 	return "Paused consumer group " + p.Group.String() + ".", err
 }
 
 func resumeGroup(r *request, p subject) (string, error) {
-	err := r.do("XQ.RESUME", p.Stream, p.Group).Err()
+	err := r.xq().Resume(string(p.Stream), string(p.Group))
 	return "Resumed consumer group " + p.Group.String() + ".", err
 }
 

@@ -1,0 +1,64 @@
+package xq
+
+// Pause stops the deliveries of a group until Resume.
+func (c Client) Pause(stream, group string) error { return c.Do("XQ.PAUSE", stream, group).Err() }
+
+// PauseFor stops the deliveries of a group for some milliseconds.
+func (c Client) PauseFor(stream, group string, ms int64) error {
+	return c.Do("XQ.PAUSE", stream, group, ms).Err()
+}
+
+// Resume ends a pause.
+func (c Client) Resume(stream, group string) error { return c.Do("XQ.RESUME", stream, group).Err() }
+
+// Jobs are pending entries of one consumer.
+type Jobs struct {
+	Stream, Group, Consumer string
+	IDs                     []string
+}
+
+// Failure is why jobs are released. The zero value does not count the attempt.
+type Failure struct {
+	Failed, Fatal bool
+	DelayMs       int64 // 0 for the group's backoff
+	Error         string
+}
+
+// Touch restarts the timeout of jobs, and returns those that the consumer does not own.
+func (c Client) Touch(j Jobs) (lost []string, _ error) {
+	return c.forJobs([]any{"XQ.TOUCH", j.Stream, j.Group, j.Consumer}, j.IDs)
+}
+
+// Nack releases jobs, and returns those that the consumer does not own.
+func (c Client) Nack(j Jobs, f Failure) (lost []string, _ error) {
+	mode := "SILENT"
+	switch {
+	case f.Fatal:
+		mode = "FATAL"
+	case f.Failed:
+		mode = "FAIL"
+	}
+	var options []any
+	if f.DelayMs != 0 {
+		options = append(options, "DELAY", f.DelayMs)
+	}
+	if f.Error != "" {
+		options = append(options, "ERROR", f.Error)
+	}
+	return c.forJobs([]any{"XQ.NACK", j.Stream, j.Group, j.Consumer, mode}, j.IDs, options...)
+}
+
+// forJobs runs a command that replies with a number for each ID, and returns the IDs with a negative one.
+func (c Client) forJobs(args []any, ids []string, options ...any) (lost []string, _ error) {
+	args = append(args, "IDS", len(ids))
+	for _, id := range ids {
+		args = append(args, id)
+	}
+	states, err := c.Do(append(args, options...)...).Int64Slice()
+	for i, state := range states {
+		if state < 0 && i < len(ids) {
+			lost = append(lost, ids[i])
+		}
+	}
+	return lost, err
+}
