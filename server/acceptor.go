@@ -49,9 +49,9 @@ func (a *acceptor) serveEarly(ctx context.Context) {
 		case <-loading.Done():
 		}
 	})
-	a.n.front.ReplyLoading(loading, a.n.health.waitsFor)
+	a.n.front.ReplyLoading(loading, a.n.collector.Health.WaitsFor)
 	if ctx.Err() == nil {
-		a.n.front.SetWaiting(a.n.health.waitsFor)
+		a.n.front.SetWaiting(a.n.collector.Health.WaitsFor)
 		a.open()
 	}
 }

@@ -18,9 +18,9 @@ import (
 // clusterNode implements membership.Node.
 type clusterNode struct{ n *Node }
 
-func (c clusterNode) Overview() overview.Node   { return c.n.ownOverview() }
-func (c clusterNode) Clients() overview.Clients { return c.n.ownClients() }
-func (c clusterNode) Import() *overview.Import  { return c.n.ownImport() }
+func (c clusterNode) Overview() overview.Node   { return c.n.collector.OwnOverview() }
+func (c clusterNode) Clients() overview.Clients { return c.n.collector.OwnClients() }
+func (c clusterNode) Import() *overview.Import  { return c.n.collector.OwnImport() }
 func (c clusterNode) Backups() stats.Backups    { return c.n.backups.Schedule.Stats() }
 func (c clusterNode) Restart() error            { return c.n.restart() }
 func (c clusterNode) Memory() (int64, bool)     { return c.n.memory.Used(), c.n.memory.Refuses() }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/backup"
 	"github.com/millrace-io/millrace/server/backup/archive"
 	"github.com/millrace-io/millrace/server/backup/archiver"
@@ -166,12 +165,6 @@ func (n *Node) readOnly() error {
 		return standby.ErrArchiveMissing
 	}
 	return err
-}
-
-func (n *Node) archiveStats() stats.Archive {
-	f := n.archiver.Stats()
-	n.standby.Describe(&f)
-	return f
 }
 
 // Promote implements commands.Operator.

@@ -208,7 +208,7 @@ func TestNextNodeBacksUp(t *testing.T) {
 		if !strings.Contains(nodes[0].log.String(), "has no backup-to") {
 			t.Error("the first node did not log that backup-to is unset")
 		}
-		if r := nodes[2].overviews.newest(); !slices.ContainsFunc(r.Findings, func(i overview.Finding) bool {
+		if r := nodes[2].collector.Report(); !slices.ContainsFunc(r.Findings, func(i overview.Finding) bool {
 			return i.Kind == overview.BackupLeft && i.About == "Node "+nodes[0].addr
 		}) {
 			t.Errorf("no BackupLeft warning for the first node: %+v", r.Findings)
@@ -230,7 +230,7 @@ func TestEveryNodeShowsTheNewestBackup(t *testing.T) {
 		must.OK(t, err)
 		time.Sleep(5 * time.Second)
 		for i, b := range nodes {
-			if got := b.collectStats(stats.OfBackups).Backups.File; got != name {
+			if got := b.collector.Stats(stats.OfBackups).Backups.File; got != name {
 				t.Errorf("node %d shows %q, want %q", i, got, name)
 			}
 		}

@@ -43,15 +43,15 @@ func TestClientThatTakesMostMemoryIsClosed(t *testing.T) {
 				spared.must(t, "MULTI")
 				spared.must(t, "SET k "+large)
 				small.must(t, "SUBSCRIBE one")
-				before := p.collectStats(stats.OfClients | stats.OfTraffic)
+				before := p.collector.Stats(stats.OfClients | stats.OfTraffic)
 				go func() { // it may never end: a node takes no more from a client that does not read
 					if greedy.send(row.sends...) == nil {
 						_, _ = io.WriteString(greedy, row.raw)
 					}
 				}()
-				waittest.Until(t, "it takes memory", func() bool { return p.collectStats(stats.OfClients).Clients.Bytes > before.Clients.Bytes+2<<20 })
+				waittest.Until(t, "it takes memory", func() bool { return p.collector.Stats(stats.OfClients).Clients.Bytes > before.Clients.Bytes+2<<20 })
 				admin.must(t, "CONFIG SET maxmemory-clients 1mb")
-				waittest.Until(t, "one is closed", func() bool { return p.collectStats(stats.OfTraffic).Traffic.Evicted == before.Traffic.Evicted+1 })
+				waittest.Until(t, "one is closed", func() bool { return p.collector.Stats(stats.OfTraffic).Traffic.Evicted == before.Traffic.Evicted+1 })
 				greedy.SetReadDeadline(time.Now().Add(patience))
 				if _, err := io.Copy(io.Discard, greedy); err != nil && strings.Contains(err.Error(), "timeout") {
 					t.Error("its connection stays open")

@@ -34,6 +34,6 @@ func (no node) SyncClock(dryRun bool) ([]stats.ClockStep, error) {
 	}
 	ctx, cancel := no.n.life.untilStopped(context.Background())
 	defer cancel()
-	defer no.n.overviews.forget() // or health would still ask for this command
+	defer no.n.collector.Forget() // or health would still ask for this command
 	return no.n.clocks.Sync(ctx, dryRun)
 }

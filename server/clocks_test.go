@@ -111,7 +111,9 @@ func (c *clockCluster) wantTime(when string, ahead time.Duration) {
 }
 
 func (c *clockCluster) findings() string {
-	return strings.Join(c.nodes[0].makeOverview().Lines(), "\n")
+	c.nodes[0].collector.Forget()
+	r := c.nodes[0].collector.Report()
+	return strings.Join(r.Lines(), "\n")
 }
 
 func (c *clockCluster) lead(n *clockNode) {
@@ -152,7 +154,7 @@ func TestSyncClockCorrectsAStartWithWrongClocks(t *testing.T) {
 		if text := c.findings(); !strings.Contains(text, "365 days "+direction) || !n.log.has("code=partition-clock-"+direction) {
 			t.Errorf("health or the log lacks the difference: %s", text)
 		}
-		if got := n.collectStats(stats.OfPartitions).Clocks.Partition; got.Round(time.Hour) != wrong {
+		if got := n.collector.Stats(stats.OfPartitions).Clocks.Partition; got.Round(time.Hour) != wrong {
 			t.Errorf("the metric is %v", got)
 		}
 

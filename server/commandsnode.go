@@ -62,6 +62,6 @@ func (no node) PubSub() *pubsub.Registry { return no.n.front.PubSub() }
 // Cluster returns nil on a standalone node.
 func (no node) Cluster() commands.Cluster { return no.n.cluster }
 
-func (no node) Stats(of stats.Kinds) *stats.Node { return no.n.collectStats(of) }
+func (no node) Stats(of stats.Kinds) *stats.Node { return no.n.collector.Stats(of) }
 
 func (no node) Modes() commands.Modes { return no.n.partitions.Modes }

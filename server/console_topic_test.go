@@ -64,7 +64,7 @@ func TestConsoleShowsATopicAsOneStream(t *testing.T) {
 	r.shows("/keys?by=memory")
 	r.shows("/find?text=t", "4 shards")
 	r.shows("/metrics", `redis_stream_length{db="db0",stream="t"} 3`, `millrace_topic_shards{db="db0",stream="t"} 4`, "millrace_streams_not_shown 0")
-	if kept, _ := p.trackedStreams(); len(kept) != 2 || kept[0].Name != "t" || kept[0].AddedEver != 3 {
+	if kept, _ := p.collector.Streams.Tracked(); len(kept) != 2 || kept[0].Name != "t" || kept[0].AddedEver != 3 {
 		t.Errorf("the history records %+v", kept)
 	}
 }

@@ -133,7 +133,7 @@ func TestFullDiskReportsTheAmountToFree(t *testing.T) {
 			limit := disks[0].Used() + free
 			disks[0].SetLimit(limit)
 			time.Sleep(spaceReportDelay)
-			status := nodes[0].health.writes().String()
+			status := nodes[0].collector.Health.Writes().String()
 			_, amount, _ := strings.Cut(status, "Space to free: ")
 			var megabytes float64
 			if _, err := fmt.Sscanf(amount, "%f MB.", &megabytes); err != nil {
@@ -141,7 +141,7 @@ func TestFullDiskReportsTheAmountToFree(t *testing.T) {
 			}
 			disks[0].SetLimit(limit + int64(megabytes*1e6))
 			time.Sleep(spaceReportDelay)
-			if after := nodes[0].health.writes(); after.Refused() {
+			if after := nodes[0].collector.Health.Writes(); after.Refused() {
 				t.Errorf("after freeing %s: %v", amount, after)
 			}
 		}

@@ -2,8 +2,8 @@
 // use it.
 //
 // A Node consists of a few components, each with its own data and locks. Most are subpackages: disk, partitions, membership, backups.
-// Start reading at open.go, which wires the components together, and then run.go and serve.go. The files stats*.go, overview*.go and
-// health.go collect the node's status from all components.
+// Start reading at open.go, which wires the components together, and then run.go and serve.go. Package collector reports
+// the node's status.
 //
 // Invariants:
 //

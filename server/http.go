@@ -118,7 +118,7 @@ type webNode struct{ n *Node }
 
 func (w webNode) Serves() bool { return w.n.life.serves() }
 
-func (w webNode) Stats(of stats.Kinds) *stats.Node { return w.n.collectStats(of) }
+func (w webNode) Stats(of stats.Kinds) *stats.Node { return w.n.collector.Stats(of) }
 
 func (w webNode) WantsCertificate() bool {
 	return w.n.live.Config().TLSAuthClients == config.TLSAuthYes
@@ -219,4 +219,4 @@ func (f invalidateFunc) Invalidate(i *tracking.Invalidation) {
 	}
 }
 
-func (w webNode) Writes() overview.Writes { return w.n.health.writes() }
+func (w webNode) Writes() overview.Writes { return w.n.collector.Health.Writes() }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -19,7 +18,7 @@ func (no node) ReportMove(report []byte) (string, error) {
 // Moves implements commands.Operator.
 func (no node) Moves() ([]byte, error) {
 	all := []*overview.Import{}
-	if own := no.n.ownImport(); own != nil {
+	if own := no.n.collector.OwnImport(); own != nil {
 		all = append(all, own)
 	}
 	if no.n.membership != nil {
@@ -40,13 +39,4 @@ func (no node) OrderMove(order, id string) error {
 		}
 	}
 	return err
-}
-
-// ownImport returns the import that reports to this node, or nil.
-func (n *Node) ownImport() *overview.Import {
-	m := n.diagnostics.Import.Get(time.Now())
-	if m != nil {
-		m.Node = commands.NodeID(n.start.origin.Node).String()
-	}
-	return m
 }

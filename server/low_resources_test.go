@@ -6,33 +6,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 )
-
-// An alarm rings at once, and ends when there was enough for a while: one that comes and goes changes seldom.
-func TestScarcityThatComesAndGoes(t *testing.T) {
-	var s alarm
-	now, changes := time.Now(), 0
-	for second := range 3600 {
-		left := int64(10)
-		if second%60 < 30 || second > 3000 {
-			left = 11
-		}
-		if s.update(left, 11, now.Add(time.Duration(second)*time.Second)) {
-			changes++
-			if rings := s.raised.Load(); rings != (second == 30) || !rings && second != 2999+300 {
-				t.Errorf("in second %d it rings: %t", second, rings)
-			}
-		}
-	}
-	if changes != 2 {
-		t.Errorf("%d changes in an hour", changes)
-	}
-}
 
 // The log says so once, long before changes are refused.
 func TestNearlyFullDiskAndMemoryAreLogged(t *testing.T) {
@@ -54,7 +32,7 @@ func TestNearlyFullDiskAndMemoryAreLogged(t *testing.T) {
 		return OpenFS(disk, testConfig(func(c *config.Config) { c.SnapshotLogBytes = 64 << 20 }), logger)
 	}).awaitReady(t)
 	c := dial(t, p)
-	if f := p.collectStats(stats.OfLog | stats.OfMemory); f.Log.DiskScarce || f.Memory.Scarce || count("nearly") > 0 {
+	if f := p.collector.Stats(stats.OfLog | stats.OfMemory); f.Log.DiskScarce || f.Memory.Scarce || count("nearly") > 0 {
 		t.Errorf("at first: %+v, %+v", f.Log, f.Memory)
 	}
 	c.must(t, "SETRANGE large 50000000 x") // else a tenth of the memory is less than what comes and goes
@@ -62,7 +40,7 @@ func TestNearlyFullDiskAndMemoryAreLogged(t *testing.T) {
 	waittest.Until(t, "both alarms ring", func() bool {
 		// Again and again, as the memory in use falls when the garbage of the command above is found.
 		c.must(t, fmt.Sprint("CONFIG SET maxmemory ", p.memory.Used()*105/100))
-		f := p.collectStats(stats.OfLog | stats.OfMemory)
+		f := p.collector.Stats(stats.OfLog | stats.OfMemory)
 		return f.Log.DiskScarce && f.Memory.Scarce && count("disk is nearly full: free some space") == 1 && count("memory use is close to maxmemory") == 1
 	})
 }

@@ -148,7 +148,7 @@ func TestThreeNodesAreOneServer(t *testing.T) {
 			}
 			forwarded, known := uint64(0), 0
 			for _, p := range nodes {
-				for i, of := range p.collectStats(stats.OfPartitions).Partitions {
+				for i, of := range p.collector.Stats(stats.OfPartitions).Partitions {
 					if of.Elections == 0 || !of.Leads && len(of.Replicas) > 0 {
 						t.Fatalf("partition %d: %+v", i, of)
 					}

@@ -18,6 +18,7 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/certs"
 	"github.com/millrace-io/millrace/server/host/supervisor"
+	"github.com/millrace-io/millrace/server/observe/collector"
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/observe/recorder"
 	"github.com/millrace-io/millrace/server/partitions"
@@ -60,11 +61,10 @@ type Node struct {
 	cluster    commands.Cluster       // nil on a standalone node
 
 	diagnostics *diagnostics.Recorder
-	health      *health
+	collector   *collector.Collector
+	pulse       *pulse
 	clocks      *clocks.Monitor
 	compactor   *compaction.Compactor
-	latest      *latestStats
-	overviews   *overviews
 	recorder    *recorder.Recorder
 	backups     *online.Backups
 

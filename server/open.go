@@ -5,9 +5,11 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"path/filepath"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/backup/chain"
@@ -18,8 +20,10 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/certs"
 	"github.com/millrace-io/millrace/server/host/supervisor"
+	"github.com/millrace-io/millrace/server/observe/collector"
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/observe/history"
+	"github.com/millrace-io/millrace/server/observe/recorder"
 	"github.com/millrace-io/millrace/server/partitions"
 	"github.com/millrace-io/millrace/server/partitions/disk"
 )
@@ -82,6 +86,7 @@ func (n *Node) openComponents(ctx context.Context, c *config.Config, logger *slo
 		n.openArchive,
 		n.openFront,
 		n.openBackups,
+		n.openCollector,
 		n.listen,
 		func() error { return openSentinel(n) },
 	} {
@@ -140,7 +145,6 @@ func (n *Node) openMembership() (err error) {
 	})
 	if err == nil {
 		n.cluster, n.observer, n.rpc = n.membership.Admin, n.membership.Observer, n.membership.Cluster.RPC
-		queryStreams.Handle(n.rpc, n.handleQueryStreams)
 		n.role.UseMetaGroup(n.membership.Cluster.Meta)
 	}
 	return err
@@ -169,14 +173,13 @@ func (n *Node) openPartitions() (err error) {
 		return err
 	}
 	n.compactor = newCompactor(n)
-	n.latest = &latestStats{set: n.partitions, diskStall: n.disk.StalledFor}
 	found, dataDir := n.disk.Log.Stats(), n.disk.DataDir
 	n.logger.Info("data directory opened", "version", Version, "path", dataDir.Dir(), "node", dataDir.Node().ID, "start", n.start.origin.Boot,
 		"partitions", len(n.partitions.All()), "log-entries", found.LogEntries, "log-bytes", found.LogBytes)
 	return nil
 }
 
-// openFront creates the RESP server and the health checks.
+// openFront creates the RESP server.
 func (n *Node) openFront() (err error) {
 	n.lowerMaxClients()
 	n.disk.Packs.KeepOpen(packDescriptors(maxDescriptors()))
@@ -188,12 +191,6 @@ func (n *Node) openFront() (err error) {
 		n.membership.Serve(n.front, n.partitions)
 	}
 	n.partitions.Serve(n.front)
-	n.health = &health{
-		life: n.life, live: n.live, disk: n.disk, memory: n.memory, partitions: n.partitions, membership: n.membership, latest: n.latest,
-		role: n.role, standby: n.standby, archiver: n.archiver, front: n.front, note: n.recorder.Note, logger: n.logger, pulse: pulse{front: n.front, life: n.life},
-	}
-	lastHour := func() overview.History { return n.latest.lastHour.Get(n.recorder.LastHour, n.latest.overdue) }
-	n.overviews = &overviews{mu: syncx.NewMutex(), make: n.makeOverview, lastHour: lastHour, epoch: n.topologyEpoch}
 	return nil
 }
 
@@ -201,7 +198,7 @@ func (n *Node) openBackups() (err error) {
 	n.backups, err = online.New(online.Options{
 		Live: n.live, Disk: n.disk, Partitions: n.partitions, Cluster: n.observer, RPC: n.rpc, Place: n.backupLocation, Role: n.role, Archiver: n.archiver,
 		Origin: n.start.origin.Node, RunID: n.start.runID, Program: Version,
-		Scarce: func() bool { return n.health.scarce.is() || n.health.space.is() }, Logger: n.logger,
+		Scarce: func() bool { return n.collector.Health.Scarce() }, Logger: n.logger,
 	})
 	return err
 }
@@ -214,4 +211,37 @@ func (n *Node) listen() (err error) {
 	}
 	n.http, err = listenForHTTP(n.live.Config(), n.addrs.first(), n, n.logger)
 	return err
+}
+
+func (n *Node) openRecorder() error {
+	dataDir := n.disk.DataDir
+	o := recorder.Options{
+		History: history.Open(dataDir.FS(), filepath.Join(dataDir.Dir(), history.DirName)),
+		Node:    func() (id, addr string) { return commands.NodeID(n.start.origin.Node).String(), n.addrs.first() },
+		Stats:   func(of stats.Kinds) *stats.Node { return n.collector.Stats(of) },
+		Streams: func() ([]stats.Stream, time.Duration) { return n.collector.Streams.Tracked() },
+		Seen:    func() stats.Seen { return n.collector.Seen() },
+		Logger:  n.logger,
+	}
+	if n.membership != nil {
+		o.Cluster, o.RPC, o.Throughput = n.observer, n.rpc, n.membership.Observer.Throughput
+	}
+	n.recorder = recorder.New(o)
+	return nil
+}
+
+// openCollector must follow the components that it reports on.
+func (n *Node) openCollector() error {
+	n.pulse = &pulse{front: n.front, life: n.life}
+	n.collector = collector.New(&collector.Options{
+		Live: n.live, Table: n.outside.Table, Users: n.users, Disk: n.disk, Memory: n.memory.Footprint,
+		Partitions: n.partitions, Front: n.front, Certs: n.certs, Diagnostics: n.diagnostics, Recorder: n.recorder,
+		Clocks: n.clocks, Backups: n.backups.Schedule, Role: n.role, Standby: n.standby, Archiver: n.archiver,
+		Logger: n.logger, Membership: n.membership, Cluster: n.cluster, RPC: n.rpc,
+		ID: commands.NodeID(n.start.origin.Node).String(), RunID: n.start.runID, Started: n.start.at,
+		Serves: n.life.serves, Stops: n.life.stops, Silent: n.pulse.silent,
+		Addr:     func() string { return n.addrs.first() },
+		HTTPAddr: func() string { return n.http.addr() },
+	})
+	return nil
 }

@@ -4,7 +4,9 @@ import (
 	"runtime/debug"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/streams"
 )
 
 var _ commands.Operator = node{}
@@ -46,3 +48,34 @@ func (no node) ACLLog() *commands.ACLLog { return &no.n.diagnostics.Denied }
 func (no node) Latencies() commands.Latencies { return &no.n.diagnostics.Latencies }
 
 func (no node) SlowLog() commands.SlowLog { return &no.n.diagnostics.Slow }
+
+// KillRemote implements commands.Operator.
+func (no node) KillRemote(id uint64) (bool, error) {
+	if no.n.membership == nil {
+		return false, nil
+	}
+	return no.n.membership.Remote.Kill(id)
+}
+
+// Mark implements commands.Operator.
+func (no node) Mark(text, user string) { no.n.recorder.Mark(text, user) }
+
+func (no node) Clients() ([]byte, error) { return no.n.collector.Clients() }
+
+func (no node) Overview(reader *commands.User) ([]byte, error) {
+	return no.n.collector.Overview(reader)
+}
+
+func (no node) History(s commands.HistorySpan) ([]byte, error) { return no.n.collector.History(s) }
+
+func (no node) StreamHistory(s commands.HistorySpan, db int, names []string) ([]byte, error) {
+	return no.n.collector.StreamHistory(s, db, names)
+}
+
+func (no node) Streams(o stats.StreamOptions) ([]byte, error) { return no.n.collector.Streams.List(o) }
+
+func (no node) Stream(db int, key []byte) ([]byte, error) { return no.n.collector.Streams.One(db, key) }
+
+func (no node) CountEntries(db int, key []byte, start, end streams.ID) (uint64, error) {
+	return no.n.collector.Streams.CountEntries(db, key, start, end)
+}

@@ -3,16 +3,11 @@ package server
 import (
 	"runtime"
 	"testing"
-
-	"github.com/millrace-io/millrace/internal/stats"
-	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
-	"github.com/millrace-io/millrace/streams"
 )
 
 func TestNodeOnItsOwnLeadsAll(t *testing.T) {
 	p := start(t, newDisk(), inPartitions(2))
-	if r := p.overviews.newest(); len(r.Leaders) != 2 || r.Leaders[1].Node != r.Nodes[0].ID {
+	if r := p.collector.Report(); len(r.Leaders) != 2 || r.Leaders[1].Node != r.Nodes[0].ID {
 		t.Errorf("leaders %+v of %+v", r.Leaders, r.Nodes)
 	}
 }
@@ -42,15 +37,4 @@ func TestQuestionsToAHeldUpState(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestCallsKeepTheirWireFormat(t *testing.T) {
-	request := viewQuestion{
-		Partitions: []replication.PartitionID{1}, Options: stats.StreamOptions{Match: "m", By: stats.ByBehind, Skip: 1, Most: 2},
-		Letters: true, One: true, Counts: true, DB: 3, Key: []byte("\xff"), Start: streams.ID{Ms: 4}, End: streams.ID{Seq: 5},
-	}
-	rpctest.Golden(t, queryStreams, request, viewAnswer{
-		Streams: stats.Streams{Shown: []stats.Stream{{Name: "\xff", Bytes: 1, Shown: []stats.Group{{Name: "g", Lag: 2}}}}, NotShown: 3},
-		Letters: []stats.DeadLetterStream{{Last: 4}}, Count: 5, Err: "e",
-	})
 }

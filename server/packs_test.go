@@ -34,7 +34,7 @@ func streamMemory(size string) func(*config.Config) {
 // byHand has only DEBUG PACK make packs.
 var byHand = streamMemory("1gb")
 
-func (p *process) packs() stats.Packs { return p.collectStats(stats.OfPacks).Packs }
+func (p *process) packs() stats.Packs { return p.collector.Stats(stats.OfPacks).Packs }
 
 // addEntries adds the entries from-1 to to-1, of 1 KB that can't be compressed much.
 func addEntries(t *testing.T, c *client, key string, from, to int) {

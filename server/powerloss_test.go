@@ -91,7 +91,7 @@ func (o *ordeal) pack(p *process, w *worker) {
 	if err := p.partitions.Packer.PackAll(context.Background(), true); err != nil {
 		o.t.Errorf("pack: %v", err)
 	}
-	if f, _ := (node{p.Node}).streamStats(0, []byte(w.key)); f != nil && f.OnDisk != f.Length {
+	if f, _ := p.collector.Streams.Stats(0, []byte(w.key)); f != nil && f.OnDisk != f.Length {
 		o.t.Errorf("only %d of %d entries are cold", f.OnDisk, f.Length)
 	}
 }

@@ -162,7 +162,7 @@ func (p *process) hash() (hash, index uint64) {
 }
 
 // applied counts the log entries that the states hold.
-func (p *process) applied() uint64 { return p.collectStats(stats.OfPartitions).Total().Applied }
+func (p *process) applied() uint64 { return p.collector.Stats(stats.OfPartitions).Total().Applied }
 
 // client is a plain connection, without pool or retries.
 type client struct{ *resptest.Conn }

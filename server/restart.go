@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/server/host/supervisor"
+	"github.com/millrace-io/millrace/server/observe/collector"
 )
 
 // errRestart stops a node that must restart. The program restarts itself, so it rereads its settings, and may be a newer version.
@@ -21,7 +22,7 @@ func (no node) Restart(of commands.NodeID, done func(error)) {
 
 // restart takes a snapshot, which shortens the next start, and then restarts the node.
 func (n *Node) restart() error {
-	if n.disk.StalledFor() >= stalledAfter { // a snapshot would never finish
+	if n.disk.StalledFor() >= collector.StalledAfter { // a snapshot would never finish
 		n.life.restart()
 		return nil
 	}

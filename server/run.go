@@ -130,7 +130,7 @@ func (n *Node) runStarted(runCtx context.Context, wg *sync.WaitGroup) {
 	wg.Go(func() { n.archiver.Run(runCtx) })
 	wg.Go(func() { n.partitions.Snapshotter.Run(runCtx) })
 	wg.Go(func() { n.clocks.Run(runCtx) })
-	wg.Go(func() { n.health.run(runCtx) })
+	wg.Go(func() { n.collector.Health.Run(runCtx) })
 	wg.Go(func() { n.diagnostics.CountTraffic(runCtx, n.front.Traffic) })
 	wg.Go(func() { n.recorder.Run(runCtx) })
 	wg.Go(func() { n.certs.Run(runCtx, n.live, n.front.Traffic) })

@@ -111,7 +111,7 @@ func (s *sentinelPort) Health() (_ sentinel.Health, leads int) {
 		return sentinel.Standby, leads
 	}
 	// The rule is that of /readyz. Rejections for maxmemory and slow commits follow the clients, so they would cause endless switches.
-	switch w := s.n.health.writes(); {
+	switch w := s.n.collector.Health.Writes(); {
 	case w.Serves():
 		return sentinel.Writable, leads
 	case w.State == overview.WritesStart:

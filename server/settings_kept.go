@@ -4,7 +4,6 @@ import (
 	"maps"
 
 	"github.com/millrace-io/millrace/server/cluster"
-	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -73,12 +72,4 @@ func (n *Node) warnOverruled() {
 			"update the configuration, or run millrace config reset to use the configured value", "code", "config-overridden",
 			"setting", s.Setting, "value", s.Value, "own", s.InsteadOf.Value, "from", s.InsteadOf.From)
 	}
-}
-
-// overruled returns the settings whose persisted value overrides this node's own configuration, for the overview.
-func (n *Node) overruled() (list []overview.Overruled) {
-	for _, s := range n.live.Overruled() {
-		list = append(list, overview.Overruled{Setting: s.Setting, Value: s.Value, InsteadOf: s.InsteadOf.Value, From: s.InsteadOf.From})
-	}
-	return list
 }

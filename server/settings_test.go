@@ -32,7 +32,7 @@ func goesBy(t *testing.T, p *process, value string) func() bool {
 }
 
 func (p *process) looksAtSettings() bool {
-	for _, item := range p.overviews.newest().Findings {
+	for _, item := range p.collector.Report().Findings {
 		if item.Kind == overview.OtherValue {
 			return true
 		}

@@ -5,11 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/observe/overview"
-	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 // sourceOf returns the origin of the redis.conf directives: a file, or redis-server flags on the command line.
@@ -78,7 +74,7 @@ func warnOutdatedGroups(ctx context.Context, n *Node) {
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
 	for {
-		if groups := outdatedGroups(n); groups != "" {
+		if groups := n.collector.Streams.OutdatedGroups(); groups != "" {
 			n.logger.Warn("work queues can lose or reorder jobs below feature level 5: "+
 				"run millrace cluster upgrade, which prevents a rollback", "code", "queue-level-too-low", "groups", groups)
 			return
@@ -89,16 +85,4 @@ func warnOutdatedGroups(ctx context.Context, n *Node) {
 		case <-tick.C:
 		}
 	}
-}
-
-func outdatedGroups(n *Node) string {
-	found := false
-	if level, _ := n.partitions.Levels(); level < n.outside.Table.Level() {
-		n.partitions.Inspect(func(m *commands.Machine) { found = found || m.HasOutdatedGroups() })
-	}
-	if !found {
-		return ""
-	}
-	o := n.partitions.Stats.Options(stats.StreamOptions{})
-	return overview.OutdatedGroups(overview.GroupWarningsOf(streamstats.Views(n.partitions.Stats.Views()).GroupWarnings(o)))
 }

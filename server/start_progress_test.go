@@ -88,8 +88,8 @@ func TestStartTellsHowMuchItHasRead(t *testing.T) {
 	says := func(least, limit int) {
 		t.Helper()
 		var percent int
-		if _, err := fmt.Sscanf(n.health.waitsFor(), "Millrace is starting: %d%% of the data is loaded", &percent); err != nil || percent < least || percent > limit {
-			t.Errorf("it says %q, want %d to %d %%: %v", n.health.waitsFor(), least, limit, err)
+		if _, err := fmt.Sscanf(n.collector.Health.WaitsFor(), "Millrace is starting: %d%% of the data is loaded", &percent); err != nil || percent < least || percent > limit {
+			t.Errorf("it says %q, want %d to %d %%: %v", n.collector.Health.WaitsFor(), least, limit, err)
 		}
 	}
 	says(0, 0)

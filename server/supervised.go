@@ -13,7 +13,7 @@ func (s supervised) Status() string {
 	if !s.n.life.serves() {
 		return ""
 	}
-	if w := s.n.health.writesAfter(0); w.Refused() {
+	if w := s.n.collector.Health.WritesAfter(0); w.Refused() {
 		return w.String()
 	}
 	return "accepting commands on " + s.n.addrs.first()
@@ -26,7 +26,7 @@ func (s supervised) WaitingForPeers() (what string, waits bool) {
 	}
 	_, _, waits = s.n.membership.Cluster.Links.Minority()
 	if waits {
-		what = s.n.health.waitsFor()
+		what = s.n.collector.Health.WaitsFor()
 	}
 	return what, waits
 }
@@ -35,5 +35,5 @@ func (s supervised) WaitingForPeers() (what string, waits bool) {
 func (s supervised) Ping(ctx context.Context, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	return s.n.health.pulse.ping(ctx)
+	return s.n.pulse.ping(ctx)
 }

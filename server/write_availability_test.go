@@ -20,10 +20,10 @@ func (p *process) comesTo(t *testing.T, want overview.WriteState) {
 	t.Helper()
 	defer func() {
 		if t.Failed() {
-			t.Logf("it says %+v", p.health.writes())
+			t.Logf("it says %+v", p.collector.Health.Writes())
 		}
 	}()
-	waittest.Until(t, fmt.Sprintf("%q is said", want), func() bool { return p.health.writes().State == want })
+	waittest.Until(t, fmt.Sprintf("%q is said", want), func() bool { return p.collector.Health.Writes().State == want })
 }
 
 // Each state is caused as an operator meets it, and a SET at that moment goes as the node says.
@@ -55,7 +55,7 @@ func TestNodeSaysWhetherClientsCanWrite(t *testing.T) {
 		fz.in(0)
 		must.OK(t, c.send("SET k v"))
 		p.comesTo(t, overview.WritesNoDisk)
-		if why := p.health.writes().Why; !strings.Contains(why, "has not responded") {
+		if why := p.collector.Health.Writes().Why; !strings.Contains(why, "has not responded") {
 			t.Error(why)
 		}
 		fz.release()
@@ -124,18 +124,20 @@ func TestClusterSaysWhetherClientsCanWrite(t *testing.T) {
 	alone, err := OpenFS(disks[0], testConfig(segments(1<<20), clustered(nil), func(c *config.Config) { c.Partitions = 1 }), discard)
 	must.OK(t, err)
 	run(t, func() (*Node, error) { return alone, nil })
-	waittest.Until(t, "it waits for the others", func() bool { return strings.Contains(alone.health.writes().Why, "reach only 1 of the 3 nodes") })
+	waittest.Until(t, "it waits for the others", func() bool {
+		return strings.Contains(alone.collector.Health.Writes().Why, "reach only 1 of the 3 nodes")
+	})
 }
 
 // A node that does not answer its clients says so, though its process lives. A pause is no silence.
 func TestSilenceIsNoticed(t *testing.T) {
 	p := start(t, newDisk())
-	if err := p.health.pulse.ping(t.Context()); err != nil {
+	if err := p.pulse.ping(t.Context()); err != nil {
 		t.Error(err)
 	}
-	p.health.pulse.mu.Lock()
-	p.health.pulse.began = time.Now().Add(-time.Hour) // it has no answer since then
-	p.health.pulse.mu.Unlock()
+	p.pulse.mu.Lock()
+	p.pulse.began = time.Now().Add(-time.Hour) // it has no answer since then
+	p.pulse.mu.Unlock()
 	p.comesTo(t, overview.WritesHang)
 	dial(t, p).must(t, "CLIENT PAUSE 600000 ALL")
 	if err := p.answers(t.Context(), time.Second); err != nil {
@@ -154,7 +156,7 @@ func TestLogSaysWhenClientsCannotWrite(t *testing.T) {
 	waittest.Until(t, "the log says it", func() bool {
 		return log.has(`level=WARN msg="writes are unavailable on this node" code=node-writes-unavailable why="CLIENT PAUSE is in effect`)
 	})
-	since := func() time.Time { return p.overviews.newest().Nodes[0].RefusedSince }
+	since := func() time.Time { return p.collector.Report().Nodes[0].RefusedSince }
 	if at := since(); at.IsZero() || !at.Equal(since()) {
 		t.Errorf("clients can't write since %v, then since %v", at, since())
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 // Stats reports on the replicas of this node.
@@ -93,24 +92,6 @@ func (st *Stats) Scripts() (highest stats.Scripts) {
 		highest.Cached, highest.Functions = max(highest.Cached, f.Cached), max(highest.Functions, f.Functions)
 	})
 	return highest
-}
-
-// Streams returns the stream statistics of the partitions that this node leads. Other leaders report their own streams.
-func (st *Stats) Streams() stats.Streams {
-	var views []*commands.View
-	for _, pt := range st.set.All() {
-		if pt.Leads() {
-			views = append(views, pt.Commands())
-		}
-	}
-	return streamstats.List(views, st.Options(stats.StreamOptions{Most: st.set.o.Live.Config().MetricsStreams, FixedLimits: true}))
-}
-
-// Options completes the options of a query with the time and the allowed lag.
-func (st *Stats) Options(o stats.StreamOptions) stats.StreamOptions {
-	lags := st.set.o.Live.Config().GroupMayLag
-	o.Now, o.MayLag, o.LagSetting = time.Now().UnixMilli(), lags.Of(), string(lags)
-	return o
 }
 
 // Views returns a read-only view of the state of each replica that serves this node's clients.

@@ -1,4 +1,4 @@
-package server
+package collector
 
 import (
 	"time"
@@ -33,7 +33,7 @@ type latestStats struct {
 
 // blocked reports whether to stop waiting for a scan, which can take long on a healthy node.
 func (l *latestStats) blocked(time.Duration) bool {
-	return l.set.Stats.Running() >= overview.LongCommand || l.databases.Pending() >= statsWithin || l.diskStall() >= stalledAfter
+	return l.set.Stats.Running() >= overview.LongCommand || l.databases.Pending() >= statsWithin || l.diskStall() >= StalledAfter
 }
 
 // overdue reports whether to stop waiting for a short read.

@@ -1,4 +1,4 @@
-package server
+package collector
 
 import (
 	"cmp"
@@ -15,19 +15,16 @@ import (
 
 var errShardUnavailable = errors.New("CLUSTERDOWN a shard of the topic is unavailable")
 
-// topicReporter collects the statistics of topics from all partitions.
-type topicReporter struct{ n *Node }
-
 // topicParts returns the parts of topics in the answers. It omits the shards of partitions without a leader, whose local replicas may
 // be stale, so all nodes report the same shards as unavailable.
-func (r topicReporter) topicParts(answers []viewAnswer) (parts []stats.Stream) {
+func (c *Streams) topicParts(answers []viewAnswer) (parts []stats.Stream) {
 	for i := range answers {
 		parts = append(parts, answers[i].Streams.TopicParts...)
 	}
-	if r.n.membership == nil || len(parts) == 0 {
+	if c.o.Membership == nil || len(parts) == 0 {
 		return parts
 	}
-	topology := r.n.topology()
+	topology := c.o.topology()
 	for i := range parts {
 		t := parts[i].Topic
 		if len(t.Found) > 0 && isLeaderless(topology, topic.Spec{Shards: t.Shards}.Slot(t.Found[0].Number)) {
@@ -53,15 +50,22 @@ func topicSpecOf(answers []viewAnswer) (spec *topic.Spec) {
 
 // allTopics returns the statistics of the cluster's topics, or at least of the first ones if limit is
 // not 0. Some may lack shards.
-func (r topicReporter) allTopics(limit int) []stats.Stream {
+func (c *Streams) allTopics(limit int) []stats.Stream {
 	q := viewQuestion{OnlyTopics: true, Options: stats.StreamOptions{Most: limit}}
-	answers, err := r.n.askViews(q, r.n.remotePartitions(&q))
-	return streamstats.WholeTopics(r.topicParts(answers), stats.ByNeed, err == nil)
+	answers, err := c.askViews(q, c.remotePartitions(&q))
+	return streamstats.WholeTopics(c.topicParts(answers), stats.ByNeed, err == nil)
 }
 
 // streamMetrics returns the streams and topics whose names are in the partitions that this node leads, so one node reports each.
-func (r topicReporter) streamMetrics() stats.Streams {
-	own := r.n.partitions.Stats.Streams()
+func (c *Streams) streamMetrics() stats.Streams {
+	var views streamstats.Views
+	for _, pt := range c.o.Partitions.All() {
+		if pt.Leads() {
+			views = append(views, pt.Commands())
+		}
+	}
+	o := stats.StreamOptions{Most: c.o.Live.Config().MetricsStreams, FixedLimits: true}
+	own := streamstats.List(views, c.complete(o))
 	led := map[stats.StreamName]bool{}
 	for i := range own.TopicParts {
 		if part := &own.TopicParts[i]; part.Topic.Defined {
@@ -71,19 +75,19 @@ func (r topicReporter) streamMetrics() stats.Streams {
 	if len(led) == 0 {
 		return own
 	}
-	topics := slices.DeleteFunc(r.allTopics(0), func(f stats.Stream) bool { return !f.Topic.Defined || !led[f.FullName()] })
-	return streamstats.MergeStreams([]stats.Streams{own, {Shown: topics}}, stats.StreamOptions{Most: r.n.live.Config().MetricsStreams, FixedLimits: true})
+	topics := slices.DeleteFunc(c.allTopics(0), func(f stats.Stream) bool { return !f.Topic.Defined || !led[f.FullName()] })
+	return streamstats.MergeStreams([]stats.Streams{own, {Shown: topics}}, o)
 }
 
 // topicStats returns the statistics of q.Topic.
-func (r topicReporter) topicStats(q viewQuestion) *stats.Stream {
-	answers, _ := r.n.askViews(q, r.n.remotePartitions(&q)) // the result reports the shards that it lacks
-	return streamstats.WholeTopic(q.DB, q.Key, q.Topic, r.topicParts(answers))
+func (c *Streams) topicStats(q viewQuestion) *stats.Stream {
+	answers, _ := c.askViews(q, c.remotePartitions(&q)) // the result reports the shards that it lacks
+	return streamstats.WholeTopic(q.DB, q.Key, q.Topic, c.topicParts(answers))
 }
 
 // countInTopic counts entries of q.Topic. It fails unless all shards respond.
-func (r topicReporter) countInTopic(q viewQuestion) (total uint64, err error) {
-	answers, err := r.n.askViews(q, r.n.remotePartitions(&q))
+func (c *Streams) countInTopic(q viewQuestion) (total uint64, err error) {
+	answers, err := c.askViews(q, c.remotePartitions(&q))
 	counts := map[int]uint64{}
 	for _, a := range answers {
 		if a.Err != "" {
@@ -101,13 +105,13 @@ func (r topicReporter) countInTopic(q viewQuestion) (total uint64, err error) {
 }
 
 // placedShards lists all shards of a topic, with their partitions and leaders.
-func (r topicReporter) placedShards(t *stats.Topic) []overview.Shard {
-	shards, spec, topology := overview.ShardsOf(t), topic.Spec{Shards: t.Shards}, r.n.topology()
+func (c *Streams) placedShards(t *stats.Topic) []overview.Shard {
+	shards, spec, topology := overview.ShardsOf(t), topic.Spec{Shards: t.Shards}, c.o.topology()
 	for i := range shards {
 		s := &shards[i]
-		s.Partition = int(r.n.partitions.Router.PartitionOf(spec.Slot(i)))
-		if r.n.membership == nil {
-			s.Node = r.n.addrs.first()
+		s.Partition = int(c.o.Partitions.Router.PartitionOf(spec.Slot(i)))
+		if c.o.Membership == nil {
+			s.Node = c.o.Addr()
 		} else if p := topology.Partition(s.Partition); p != nil {
 			s.Node = clientAddrOf(topology.Node(p.Leader))
 		}

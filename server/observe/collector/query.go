@@ -1,4 +1,4 @@
-package server
+package collector
 
 import (
 	"bytes"
@@ -52,8 +52,8 @@ type viewAnswer struct {
 	Future   []stats.FutureStream `json:",omitempty"`
 }
 
-func (n *Node) runQuery(views streamstats.Views, q *viewQuestion) (a viewAnswer) {
-	o := n.partitions.Stats.Options(q.Options)
+func (c *Streams) runQuery(views streamstats.Views, q *viewQuestion) (a viewAnswer) {
+	o := c.complete(q.Options)
 	if q.One {
 		a.Topic = views.TopicSpec(q.DB, q.Key)
 	}
@@ -85,28 +85,28 @@ func (n *Node) runQuery(views streamstats.Views, q *viewQuestion) (a viewAnswer)
 	return a
 }
 
-func (n *Node) handleQueryStreams(_ context.Context, _ mesh.Identity, q viewQuestion) (viewAnswer, error) {
+func (c *Streams) handleQueryStreams(_ context.Context, _ mesh.Identity, q viewQuestion) (viewAnswer, error) {
 	for _, id := range q.Partitions {
 		monitors := q.Letters || q.OnlyTopics // the overview and the metrics accept a partial result
-		if pt := n.partitions.Get(id); monitors && pt != nil && pt.Running() >= statsWithin {
+		if pt := c.o.Partitions.Get(id); monitors && pt != nil && pt.Running() >= statsWithin {
 			return viewAnswer{}, fmt.Errorf("partition %s is running a long command", id)
 		}
 	}
-	views, err := n.partitions.Stats.ViewsOf(q.Partitions)
+	views, err := c.o.Partitions.Stats.ViewsOf(q.Partitions)
 	if err != nil {
 		return viewAnswer{}, err
 	}
-	return n.runQuery(streamstats.Views(views), &q), nil
+	return c.runQuery(streamstats.Views(views), &q), nil
 }
 
 // remotePartitions returns the partitions that a query covers and this node does not serve, grouped by leader.
-func (n *Node) remotePartitions(q *viewQuestion) map[uint64][]replication.PartitionID {
-	if n.membership == nil {
+func (c *Streams) remotePartitions(q *viewQuestion) map[uint64][]replication.PartitionID {
+	if c.o.Membership == nil {
 		return nil
 	}
-	by := n.membership.Observer.RemotePartitions()
+	by := c.o.Membership.Observer.RemotePartitions()
 	if q.One && q.Topic == nil {
-		p := n.membership.Observer.Topology().Owner(n.partitions.Modes.Sharding().Of(q.DB).Slot(q.Key))
+		p := c.o.Membership.Observer.Topology().Owner(c.o.Partitions.Modes.Sharding().Of(q.DB).Slot(q.Key))
 		maps.DeleteFunc(by, func(_ uint64, ids []replication.PartitionID) bool {
 			return p != nil && !slices.Contains(ids, replication.PartitionID(p.Number))
 		})
@@ -115,15 +115,15 @@ func (n *Node) remotePartitions(q *viewQuestion) map[uint64][]replication.Partit
 }
 
 // askViews runs a query on this node and on the nodes in others. After an error the result is partial.
-func (n *Node) askViews(q viewQuestion, others map[uint64][]replication.PartitionID) (answers []viewAnswer, err error) {
+func (c *Streams) askViews(q viewQuestion, others map[uint64][]replication.PartitionID) (answers []viewAnswer, err error) {
 	requests := map[uint64]viewQuestion{}
 	for node, ids := range others {
 		q.Partitions = ids
 		requests[node] = q
 	}
 	remote := make(chan []rpc.Result[viewAnswer], 1)
-	go func() { remote <- queryStreams.Each(context.Background(), n.rpc, requests) }()
-	answers = append(answers, n.runQuery(streamstats.Views(n.partitions.Stats.Views()), &q))
+	go func() { remote <- queryStreams.Each(context.Background(), c.o.RPC, requests) }()
+	answers = append(answers, c.runQuery(c.views(), &q))
 	for _, r := range <-remote {
 		answers = append(answers, r.Value)
 		if r.Err != nil && err == nil {
@@ -133,13 +133,13 @@ func (n *Node) askViews(q viewQuestion, others map[uint64][]replication.Partitio
 	return answers, err
 }
 
-// CountEntries implements commands.Operator.
-func (no node) CountEntries(db int, key []byte, start, end streams.ID) (count uint64, err error) {
+// CountEntries returns the reply of MILLRACE COUNT.
+func (c *Streams) CountEntries(db int, key []byte, start, end streams.ID) (count uint64, err error) {
 	q := viewQuestion{One: true, Counts: true, DB: db, Key: key, Start: start, End: end}
-	answers, err := no.n.askViews(q, no.n.remotePartitions(&q))
+	answers, err := c.askViews(q, c.remotePartitions(&q))
 	q.Topic = topicSpecOf(answers)
 	if q.Topic != nil {
-		return topicReporter(no).countInTopic(q)
+		return c.countInTopic(q)
 	}
 	for _, a := range answers {
 		count = max(count, a.Count)
@@ -149,3 +149,12 @@ func (no node) CountEntries(db int, key []byte, start, end streams.ID) (count ui
 	}
 	return count, err
 }
+
+// complete adds the time and the allowed lag to the options of a query.
+func (c *Streams) complete(o stats.StreamOptions) stats.StreamOptions {
+	lags := c.o.Live.Config().GroupMayLag
+	o.Now, o.MayLag, o.LagSetting = time.Now().UnixMilli(), lags.Of(), string(lags)
+	return o
+}
+
+func (c *Streams) views() streamstats.Views { return streamstats.Views(c.o.Partitions.Stats.Views()) }

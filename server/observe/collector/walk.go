@@ -1,4 +1,4 @@
-package server
+package collector
 
 import (
 	"time"
@@ -23,12 +23,12 @@ type walk struct {
 }
 
 // renew queries the streams, unless the cached result is still fresh.
-func (w *walk) renew(v node, now time.Time) {
+func (w *walk) renew(s *Streams, now time.Time) {
 	if now.Sub(w.made) < walkRest*w.took {
 		return
 	}
 	began := time.Now()
-	streams, warnings, err := v.streams(stats.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
+	streams, warnings, err := s.streams(stats.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
 	w.streams, w.deadLetters = streams, overview.DeadLetterStreamsOf(warnings.deadLetters)
 	w.groups = overview.GroupWarningsOf(warnings.groups)
 	w.future = overview.FutureStreamsOf(warnings.future)

@@ -1,10 +1,13 @@
-package server
+package collector
 
 import (
 	"bytes"
 	"os"
 	"runtime"
+	"strconv"
 	"sync"
+
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // systemName returns the operating system, its kernel version if available, and the architecture.
@@ -15,3 +18,9 @@ var systemName = sync.OnceValue(func() string {
 	}
 	return "Linux " + string(bytes.TrimSpace(release)) + " " + runtime.GOARCH
 })
+
+func processStats() stats.Process {
+	exe, _ := os.Executable()
+	return stats.Process{ID: os.Getpid(), Executable: exe, GoVersion: runtime.Version(), System: systemName(), WordBits: strconv.IntSize,
+		Goroutines: runtime.NumGoroutine()}
+}

@@ -1,4 +1,4 @@
-package server
+package collector
 
 import (
 	"context"
@@ -65,8 +65,8 @@ func (g *growth) grown(size int64, now time.Time) int64 {
 	return max(size-g.sizes[0], 0)
 }
 
-// run updates the disk and memory alarms, and logs changes in write availability, until ctx ends.
-func (h *health) run(ctx context.Context) {
+// Run updates the disk and memory alarms, and logs changes in write availability, until ctx ends.
+func (h *Health) Run(ctx context.Context) {
 	tick := time.NewTicker(alarmEvery)
 	defer tick.Stop()
 	for {
@@ -86,37 +86,40 @@ func (h *health) run(ctx context.Context) {
 // is retained from the second newest snapshot, so it grows to twice the distance between two snapshots. The alarm is also raised if
 // cold entries, at the last hour's growth rate, would use up that space within a day. The check is skipped while a snapshot is being
 // written, because the snapshot is using the space reserved for it.
-func (h *health) checkDisk(now time.Time) {
-	space := h.disk.Space()
+func (h *Health) checkDisk(now time.Time) {
+	space := h.o.Disk.Space()
 	free := space.Free
-	if free < 0 || h.disk.StalledFor() >= disk.StatusWithin || h.partitions.Snapshotter.Stats().Running {
+	if free < 0 || h.o.Disk.StalledFor() >= disk.StatusWithin || h.o.Partitions.Snapshotter.Stats().Running {
 		return
 	}
-	size := h.partitions.Dataset()
-	needed := 2*max(space.MinSnapshotInterval(h.live.Config()), size/2) + size - h.disk.Log.Stats().LogBytes
-	needed = max(needed, h.partitions.Reserved()+h.disk.LogMargin(space))
-	needed = max(needed, h.partitions.Packer.Needs()) + 24*h.packs.grown(h.latest.readPacks().Files, now)
+	size := h.o.Partitions.Dataset()
+	needed := 2*max(space.MinSnapshotInterval(h.o.Live.Config()), size/2) + size - h.o.Disk.Log.Stats().LogBytes
+	needed = max(needed, h.o.Partitions.Reserved()+h.o.Disk.LogMargin(space))
+	needed = max(needed, h.o.Partitions.Packer.Needs()) + 24*h.packs.grown(h.latest.readPacks().Files, now)
 	if !h.space.update(free, needed, now) {
 		return
 	}
 	if h.space.is() {
-		h.logger.Warn("disk is nearly full: free some space, or writes will be rejected",
-			"code", "disk-nearly-full", "path", h.disk.DataDir.Dir(), "free", free, "needed", needed)
+		h.o.Logger.Warn("disk is nearly full: free some space, or writes will be rejected",
+			"code", "disk-nearly-full", "path", h.o.Disk.DataDir.Dir(), "free", free, "needed", needed)
 	} else {
-		h.logger.Info("disk is no longer nearly full", "path", h.disk.DataDir.Dir(), "free", free)
+		h.o.Logger.Info("disk is no longer nearly full", "path", h.o.Disk.DataDir.Dir(), "free", free)
 	}
 }
 
 // checkMemory updates the memory alarm.
-func (h *health) checkMemory(now time.Time) {
-	limit, used := h.memory.Max(), h.memory.Used()
+func (h *Health) checkMemory(now time.Time) {
+	limit, used := h.o.Memory.Max(), h.o.Memory.Used()
 	if !h.scarce.measure(used, limit, now) {
 		return
 	}
 	if h.scarce.is() {
-		h.logger.Warn("memory use is close to maxmemory: trim streams or raise maxmemory, or commands will be rejected",
+		h.o.Logger.Warn("memory use is close to maxmemory: trim streams or raise maxmemory, or commands will be rejected",
 			"code", "node-memory-nearly-full", "used", used, "maxmemory", limit)
 	} else {
-		h.logger.Info("memory use is no longer close to maxmemory", "used", used, "maxmemory", limit)
+		h.o.Logger.Info("memory use is no longer close to maxmemory", "used", used, "maxmemory", limit)
 	}
 }
+
+// Scarce reports whether the disk or the memory is nearly full.
+func (h *Health) Scarce() bool { return h.scarce.is() || h.space.is() }

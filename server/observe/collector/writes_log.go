@@ -1,4 +1,4 @@
-package server
+package collector
 
 import (
 	"sync/atomic"
@@ -24,8 +24,8 @@ func (l *writesLog) since() time.Time {
 	return at
 }
 
-func (l *writesLog) check(h *health, now time.Time) {
-	w := h.writesAfter(0) // ignore unanswered PINGs: the service manager deals with a node that hangs
+func (l *writesLog) check(h *Health, now time.Time) {
+	w := h.WritesAfter(0) // ignore unanswered PINGs: the service manager deals with a node that hangs
 	if w.State == overview.WritesStart || w.State == overview.WritesStop {
 		return // starting and stopping are logged elsewhere
 	}
@@ -49,11 +49,11 @@ func (l *writesLog) check(h *health, now time.Time) {
 		return
 	}
 	if w.Refused() {
-		h.logger.Warn("writes are unavailable on this node", "code", "node-writes-unavailable", "why", w.Why, "do", w.Do)
-		h.note("cannot accept writes: "+w.Why, true)
+		h.o.Logger.Warn("writes are unavailable on this node", "code", "node-writes-unavailable", "why", w.Why, "do", w.Do)
+		h.o.Recorder.Note("cannot accept writes: "+w.Why, true)
 	} else {
-		h.logger.Info("node is accepting writes again", "after", now.Sub(l.since()).Round(time.Second).String())
-		h.note("is accepting writes again", false)
+		h.o.Logger.Info("node is accepting writes again", "after", now.Sub(l.since()).Round(time.Second).String())
+		h.o.Recorder.Note("is accepting writes again", false)
 		l.begun.Store(time.Time{})
 	}
 	l.logged, l.other = w, 0

@@ -1,0 +1,129 @@
+package collector
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
+)
+
+// Streams collects the statistics of streams and topics from all partitions, also on other nodes.
+type Streams struct{ o *Options }
+
+// List returns the reply of MILLRACE STREAMS.
+func (c *Streams) List(o stats.StreamOptions) ([]byte, error) {
+	all, _, err := c.streams(o, false)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(all)
+}
+
+// streamWarnings lists what needs an operator in any stream, including those that are not shown.
+type streamWarnings struct {
+	deadLetters []stats.DeadLetterStream
+	groups      []stats.GroupWarning
+	future      []stats.FutureStream
+}
+
+// streams returns streams from all partitions and, if requested, the warnings. After an error the result is partial.
+func (c *Streams) streams(o stats.StreamOptions, withWarnings bool) (r overview.Streams, w streamWarnings, err error) {
+	q := viewQuestion{Options: o, Letters: withWarnings}
+	others := c.remotePartitions(&q)
+	merges := len(others) > 0 || o.Skip == 0 || c.views().HasTopics() // otherwise the skipped streams need no statistics
+	if merges {
+		q.Options.Skip, q.Options.Most = 0, o.Skip+o.Most
+	}
+	answers, err := c.askViews(q, others)
+	var parts []stats.Streams
+	for _, a := range answers {
+		parts = append(parts, a.Streams)
+		w.deadLetters = append(w.deadLetters, a.Letters...)
+		w.groups = append(w.groups, a.Warnings...)
+		w.future = append(w.future, a.Future...)
+	}
+	w.groups = stats.MergeGroupWarnings(w.groups)
+	f, mayLag := parts[0], c.o.Live.Config().GroupMayLag.Of()
+	if merges {
+		topics := streamstats.WholeTopics(c.topicParts(answers), o.By, err == nil)
+		if withWarnings {
+			w.deadLetters = append(w.deadLetters, streamstats.DeadLetterTopics(topics)...)
+		}
+		f = streamstats.MergeStreams(append(parts, stats.Streams{Shown: topics}), o)
+		slices.SortStableFunc(w.deadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
+	}
+	r = overview.Streams{Streams: make([]overview.Stream, len(f.Shown)), InAll: len(f.Shown) + f.NotShown}
+	for i := range f.Shown {
+		r.Streams[i] = overview.StreamOf(&f.Shown[i], mayLag)
+	}
+	return r, w, err
+}
+
+// One returns the reply of MILLRACE STREAM.
+func (c *Streams) One(db int, key []byte) ([]byte, error) {
+	f, err := c.Stats(db, key)
+	if err != nil || f == nil {
+		return []byte("null"), err
+	}
+	s := overview.StreamOf(f, c.o.Live.Config().GroupMayLag.Of())
+	if f.Topic != nil {
+		s.Topic.Shards = c.placedShards(f.Topic)
+	}
+	return json.Marshal(s)
+}
+
+// Stats returns the statistics of a stream, or nil if it does not exist.
+func (c *Streams) Stats(db int, key []byte) (*stats.Stream, error) {
+	q := viewQuestion{One: true, DB: db, Key: key}
+	answers, err := c.askViews(q, c.remotePartitions(&q))
+	q.Topic = topicSpecOf(answers)
+	if q.Topic != nil {
+		return c.topicStats(q), nil
+	}
+	for _, a := range answers {
+		if len(a.Streams.Shown) > 0 {
+			return &a.Streams.Shown[0], nil
+		}
+	}
+	return nil, err
+}
+
+// OutdatedGroups names the local groups that need a higher feature level, or returns "".
+func (c *Streams) OutdatedGroups() string {
+	found := false
+	if level, _ := c.o.Partitions.Levels(); level < c.o.Table.Level() {
+		c.o.Partitions.Inspect(func(m *commands.Machine) { found = found || m.HasOutdatedGroups() })
+	}
+	if !found {
+		return ""
+	}
+	o := c.complete(stats.StreamOptions{})
+	return overview.OutdatedGroups(overview.GroupWarningsOf(c.views().GroupWarnings(o)))
+}
+
+// Tracked implements recorder.Options.Streams.
+func (c *Streams) Tracked() (kept []stats.Stream, behind time.Duration) {
+	views := c.views()
+	var topics []stats.Stream
+	if views.HasTopics() {
+		topics = c.allTopics(streamstats.TrackedTopics)
+	}
+	kept, behind = streamstats.Tracked(views, topics, c.complete(stats.StreamOptions{}))
+	if c.o.Membership == nil || c.o.Partitions.Follows() || len(c.o.Membership.Observer.RemotePartitions()) == 0 {
+		return kept, behind
+	}
+	// ByBehind also ranks by long-pending entries, so the first stream need not have the highest lag. Several are therefore checked.
+	const limit = 10
+	latest, _, _ := c.streams(stats.StreamOptions{By: stats.ByBehind, Most: limit}, false) // an error only makes the list incomplete
+	for i := range latest.Streams {
+		for _, g := range latest.Streams[i].Groups {
+			behind = max(behind, time.Duration(g.Behind*float64(time.Second)))
+		}
+	}
+	return kept, behind
+}
