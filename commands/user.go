@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/clients/acl"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -225,7 +226,9 @@ func (d *Denial) logged() (reason, object string) {
 // that sent no command is ignored, because it may just be a port check.
 func (i *ClientInfo) RecordLastSeen() {
 	if i.User != nil && i.Commands > 0 {
-		i.User.saw(stats.Sighting{User: i.User.name, At: time.UnixMilli(i.LastUsed), Addr: i.Addr, Name: i.Name})
+		i.User.saw(stats.Sighting{
+			User: display.Text(i.User.name), At: time.UnixMilli(i.LastUsed), Addr: display.Text(i.Addr), Name: display.Text(i.Name),
+		})
 	}
 }
 
@@ -258,7 +261,7 @@ func (u *Users) RestoreSeen(seen stats.Seen) {
 	u.seenSince = seen.Since
 	u.mu.Unlock()
 	for _, s := range seen.Users {
-		if user := u.Named(s.User); user != nil {
+		if user := u.Named(string(s.User)); user != nil {
 			user.saw(s)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
@@ -139,7 +140,7 @@ func TestNodeRecordsWhenUsersWereLastSeen(t *testing.T) {
 		t.Errorf("after a restart: %v, want %v, since %v and %v", got, want, before.Since, after.Since)
 	}
 	at := func(user display.Text) time.Time {
-		return after.Seen[slices.IndexFunc(after.Seen, func(s overview.Sighting) bool { return s.User == user })].At
+		return after.Seen[slices.IndexFunc(after.Seen, func(s stats.Sighting) bool { return s.User == user })].At
 	}
 	if !at("gone").Before(at("ops")) {
 		t.Errorf("the disconnected user was not last seen before the connected user: %+v", after.Seen)

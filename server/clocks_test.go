@@ -154,7 +154,7 @@ func TestSyncClockCorrectsAStartWithWrongClocks(t *testing.T) {
 		if text := c.findings(); !strings.Contains(text, "365 days "+direction) || !n.log.has("code=partition-clock-"+direction) {
 			t.Errorf("health or the log lacks the difference: %s", text)
 		}
-		if got := n.collector.Stats(stats.OfPartitions).Clocks.Partition; got.Round(time.Hour) != wrong {
+		if got := n.collector.Stats(stats.OfPartitions).Clocks.Partition; (time.Duration(got) * time.Second).Round(time.Hour) != wrong {
 			t.Errorf("the metric is %v", got)
 		}
 

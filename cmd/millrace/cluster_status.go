@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -56,10 +57,10 @@ type clusterStatus struct {
 	// LinkFaults lists the links that are broken, flapping or slow.
 	LinkFaults []overview.LinkFault `json:"link_faults,omitempty"`
 	// Archive is the status of log archiving. It is zero if backup-log is off.
-	Archive        overview.Archive `json:"archive,omitzero"`
-	notes          []string         // the faults, and why nodes lead nothing
-	refused        bool             // no node accepts writes
-	showPartitions bool             // whether to print the table of partitions
+	Archive        stats.ArchiveStatus `json:"archive,omitzero"`
+	notes          []string            // the faults, and why nodes lead nothing
+	refused        bool                // no node accepts writes
+	showPartitions bool                // whether to print the table of partitions
 }
 
 // nodeStatus is a row of MILLRACE NODES.

@@ -77,6 +77,8 @@ func fill(v reflect.Value) {
 	case !v.CanSet():
 	case v.CanInt():
 		v.SetInt(1)
+	case v.CanFloat():
+		v.SetFloat(1)
 	case v.CanUint():
 		v.SetUint(1)
 	case v.Kind() == reflect.Bool:

@@ -49,7 +49,7 @@ func (it *infoText) persistence(f *stats.Node) {
 		it.line("archive_role", a.Role)
 		it.line("archive_chain", a.Chain)
 		it.line("archive_file", a.File)
-		it.line("archive_behind_sec", seconds(a.Behind))
+		it.line("archive_behind_sec", int64(a.Behind))
 		it.line("archive_status", okUnless(a.Trouble != ""))
 	}
 }

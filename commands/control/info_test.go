@@ -123,11 +123,14 @@ func member() *stats.Node {
 		Memory: stats.Memory{
 			Used: 600 << 20, Peak: 800 << 20, Startup: 601, Dataset: 150 << 20, Limit: 3 << 30, Resident: 750 << 20, Allocated: 602, Mapped: 603, Machine: 4 << 40,
 		},
-		Log:     stats.Log{Syncs: 701, Writes: 702, Written: 703, Segments: 704, Bytes: 705, Refuses: true},
-		Backups: stats.Backups{Every: 6 * time.Hour, Last: started.Add(2 * time.Hour), File: "millrace-1.backup", Bytes: 811, Took: 812 * time.Second, Running: true, Failed: true, Failures: 813},
+		Log: stats.Log{Syncs: 701, Writes: 702, Written: 703, Segments: 704, Bytes: 705, Refuses: true},
+		Backups: stats.Backups{
+			BackupStatus: stats.BackupStatus{Every: 6 * 3600, Last: started.Add(2 * time.Hour), File: "millrace-1.backup", Bytes: 811, Running: true, Failed: true},
+			Took:         812 * time.Second, Failures: 813,
+		},
 		Packs: stats.Packs{
-			Count: 821, Bytes: 822, Files: 823, Dead: 824, Unwritten: 825, Damaged: 826, Budget: 827, Cached: 828, Reads: 829, Hits: 830, Waits: 831,
-			LongestWait: 832 * time.Microsecond,
+			Count: 821, Bytes: 822, Dead: 824, Unwritten: 825, Cached: 828, Reads: 829, Hits: 830, Waits: 831,
+			LongestWait: 832 * time.Microsecond, ColdEntries: stats.ColdEntries{Files: 823, Damaged: 826, Budget: 827},
 		},
 		Snapshots: stats.Snapshots{
 			Count: 801, Last: started.Add(time.Hour), LastTook: 802 * time.Second, Failed: true, Running: true, Runs: 803 * time.Second,

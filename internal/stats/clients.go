@@ -1,6 +1,10 @@
 package stats
 
-import "time"
+import (
+	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
+)
 
 // Clients describes the current connections.
 type Clients struct {
@@ -90,9 +94,10 @@ type Seen struct {
 	Users []Sighting
 }
 
-// Sighting records when one of a user's clients last sent a command.
+// Sighting records when a user last sent a command, and the address and name of the client.
 type Sighting struct {
-	User       string
-	At         time.Time
-	Addr, Name string // of the client
+	User display.Text `json:"user"`
+	At   time.Time    `json:"at"`
+	Addr display.Text `json:"addr"`
+	Name display.Text `json:"name"`
 }

@@ -1,5 +1,5 @@
 // Package stats defines the metrics that a node reports about itself. They are plain data,
-// collected by one method of the node and formatted by INFO, MEMORY STATS, ROLE and others.
+// collected by package collector and formatted by INFO, MEMORY STATS, ROLE and others.
 //
 // Invariants:
 //
@@ -9,6 +9,7 @@
 //  2. Each field of Node has one bit in Kinds, in the same order. A field is filled in only
 //     if its kind was requested.
 //  3. Collected metrics belong to the caller. Later changes to the node do not affect them.
+//  4. The types with JSON names are also parts of the overview, so their durations are in seconds.
 //
-// Imported by commands, resp, server and the bridge. Imports no other Millrace package.
+// Imported by commands, resp, server and the bridge. Imports only display.
 package stats

@@ -32,16 +32,13 @@ type Snapshots struct {
 // Packs describes the cold stream entries, which are stored on disk in blocks called packs. Reads and the fields after it count since
 // startup.
 type Packs struct {
-	Count     int64         // packs referenced by streams
-	Bytes     int64         // uncompressed size of their entries
-	Files     int64         // size of the pack files, in bytes
-	Dead      int64         // bytes in those files that no snapshot needs
-	Unwritten int64         // bytes of packs that are only in memory so far
-	Behind    time.Duration // how long Unwritten has exceeded what stream-memory allows; 0 if it does not
-	Damaged   int           // packs known to be unreadable, plus corruptions in files that lost no pack
-	Budget    int64         // effective value of stream-memory, in bytes; 0 if all entries stay in memory
-	Cached    int64         // bytes of packs in the cache
-	Missing   int64         // bytes of packs that the node must fetch before it receives a leader's snapshot
+	ColdEntries
+	Count     int64 // packs referenced by streams
+	Bytes     int64 // uncompressed size of their entries
+	Dead      int64 // bytes in the pack files that no snapshot needs
+	Unwritten int64 // bytes of packs that are only in memory so far
+	Cached    int64 // bytes of packs in the cache
+	Missing   int64 // bytes of packs that the node must fetch before it receives a leader's snapshot
 
 	Reads, Hits uint64 // disk reads and cache hits
 	Waits       uint64 // reads that blocked a partition
@@ -50,62 +47,33 @@ type Packs struct {
 	Fetched     uint64 // bytes of packs received from other nodes
 }
 
-// Backups is this node's view of the cluster's scheduled backups.
+// ColdEntries is the part of Packs that the overview shows.
+type ColdEntries struct {
+	Budget  int64   `json:"stream_memory"`  // effective value of stream-memory, in bytes; 0 if all entries stay in memory
+	Files   int64   `json:"bytes"`          // size of the pack files
+	Damaged int     `json:"damaged"`        // packs known to be unreadable, plus corruptions in files that lost no pack
+	Behind  float64 `json:"behind_seconds"` // how long Packs.Unwritten has exceeded what stream-memory allows
+}
+
+// Backups adds to BackupStatus what the overview does not show.
 type Backups struct {
-	Every time.Duration // backup interval; 0 if backups are disabled
+	BackupStatus
+	Took     time.Duration // by the last backup; 0 if another node or an earlier process made it
+	Failures uint64        // failed attempts since startup
+}
+
+// BackupStatus is a node's view of the cluster's scheduled backups.
+type BackupStatus struct {
+	Every float64 `json:"every_seconds"` // backup interval; 0 if backups are disabled
 	// Last is when the last backup was made, or was confirmed to still match the state. Before the first backup, it is when the node
 	// started scheduling backups.
-	Last     time.Time
-	File     string // name of the last backup; empty before the first one
-	Bytes    int64
-	Took     time.Duration // its duration; 0 if another node or an earlier process made it
-	Running  bool          // this node is making a backup
-	Makes    string        // name of the running backup; empty if it is not growing or the last attempt failed, so that other nodes do not wait for it
-	Failed   bool          // this node's last attempt failed
-	Failures uint64        // failed attempts since startup
-	Left     bool          // this node should make the backups but has no backup destination, so other nodes make them
-}
-
-// Archive describes the progress of log archiving or, on a standby, of following the archive.
-type Archive struct {
-	On    bool   // backup-log is set, or the cluster is not the primary
-	Role  string // leads, demotes, follows or replaced
-	Chain string
-	By    string // the cluster that has replaced this one
-	File  uint64 // the last archive file that the node knows of or has applied
-	// Behind is the lag: the time since the archive last contained all writes. On a standby, it is the time since the node last had
-	// all writes.
-	Behind  time.Duration
-	Trouble string        // why it makes no progress; empty if it does
-	Cause   ArchiveCause  // category of Trouble
-	Within  time.Duration // the effective lag limit; 0 means no limit
-	Lost    time.Time     // time of the last gap; zero if there was none
-
-	Writes       bool      // this node is the current archive writer
-	Oldest       time.Time // the earliest recovery point; zero if unknown
-	LacksBackup  bool      // no base backup covers the files after the last gap
-	Loss         ArchiveLoss
-	Files, Bytes uint64 // written by this process
-
-	RecoveryPoint time.Time // the recovery point that a standby has reached
-	Demoted       bool      // the archive's last file records that the primary was demoted, so no cluster accepts writes
-	Seeds         uint64    // how often this standby process has restored its state from a backup
-}
-
-// ArchiveCause classifies why the log is not being archived.
-type ArchiveCause uint8
-
-// The causes. StoreFails is also used for any failure that the other causes do not cover.
-const (
-	StoreFails ArchiveCause = iota
-	NoRecoveryPoint
-	ChainMissing
-)
-
-// ArchiveLoss records the last time that archive files were found to be missing. The zero value means never.
-type ArchiveLoss struct {
-	At   time.Time
-	What string
+	Last    time.Time `json:"last,omitzero"`
+	File    string    `json:"file"` // name of the last backup; empty before the first one
+	Bytes   int64     `json:"bytes"`
+	Running bool      `json:"running"` // this node is making a backup
+	Makes   string    `json:"makes"`   // its name, for which other nodes wait; empty if it is not growing or the last attempt failed
+	Failed  bool      `json:"failed"`  // this node's last attempt failed
+	Left    bool      `json:"left"`    // this node should make the backups but has no backup-to, so other nodes make them
 }
 
 // Partition is this node's replica of a partition.

@@ -137,35 +137,6 @@ func (q *Queue) AckWait() time.Duration {
 	return time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }
 
-// Blocker is a pending entry for which others with the same ORDERBY value wait. The zero value means
-// that there is none.
-type Blocker struct {
-	ID       string
-	Consumer string
-	Delayed  bool // it awaits a retry, and has no consumer
-}
-
-// Rules describes the state of a group's delivery rules.
-type Rules struct {
-	Skipped, Expired uint64
-	Paused           bool
-	PausedUntil      int64  // in Unix ms; 0 unless the pause ends by itself
-	BlockedBy        string // why the group delivers nothing now; see groups.Obstacle
-	Owner            string // with EXCLUSIVE
-	Epoch            uint64
-
-	// These fields are set only if a single stream was requested.
-	Backlogs      []Backlog // the longest sub-queues
-	MissingFields []string  // fields that a rule names, but that no recent entry has
-}
-
-// Backlog is the sub-queue of one value.
-type Backlog struct {
-	Value             string // empty for the entries that have none
-	Entries, InFlight int
-	Blocker           Blocker `json:",omitzero"`
-}
-
 // Consumer is a member of a group.
 type Consumer struct {
 	Name    string

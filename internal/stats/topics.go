@@ -3,6 +3,8 @@ package stats
 import (
 	"cmp"
 	"slices"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // Topic describes the shards that the statistics of a Stream cover.
@@ -25,11 +27,11 @@ type Shard struct {
 
 // GroupShard is the state of a consumer group in one shard.
 type GroupShard struct {
-	Number        int
-	Lag           int64
-	Pending       int
-	LastDelivered string
-	Owner         string // with EXCLUSIVE
+	Number        int          `json:"shard"`
+	Lag           int64        `json:"lag"`
+	Pending       int          `json:"pending"`
+	LastDelivered string       `json:"last_delivered_id"`
+	Owner         display.Text `json:"owner,omitempty"` // with EXCLUSIVE
 }
 
 // Missing returns the number of shards that the statistics lack. t may be nil.
@@ -159,7 +161,7 @@ func (r *Rules) add(o *Rules) {
 	r.Paused = r.Paused || o.Paused
 	r.PausedUntil = max(r.PausedUntil, o.PausedUntil)
 	r.BlockedBy = cmp.Or(r.BlockedBy, o.BlockedBy)
-	r.MissingFields = slices.DeleteFunc(r.MissingFields, func(field string) bool { return !slices.Contains(o.MissingFields, field) })
+	r.MissingFields = slices.DeleteFunc(r.MissingFields, func(field display.Text) bool { return !slices.Contains(o.MissingFields, field) })
 	r.Backlogs = mergeEqual(append(r.Backlogs, o.Backlogs...), func(a, b Backlog) int { return cmp.Compare(a.Value, b.Value) }, (*Backlog).add)
 }
 

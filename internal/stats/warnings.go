@@ -1,16 +1,21 @@
 package stats
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/millrace-io/millrace/internal/display"
+)
 
 // GroupWarning describes a consumer group that needs an operator, however little traffic it has.
 type GroupWarning struct {
-	Database      int
-	Stream, Group string
-	Parked        int  // its parked entries
-	Outdated      bool // it can lose or reorder entries until the feature level is raised
+	Database int          `json:"database"`
+	Stream   display.Text `json:"stream"`
+	Group    display.Text `json:"group"`
+	Parked   int          `json:"parked,omitempty"`        // its parked entries
+	Outdated bool         `json:"needs_upgrade,omitempty"` // it can lose or reorder entries until the feature level is raised
 	// ZeroLimits names the options, separated by spaces, that make the stream delete every entry.
 	// Such a warning needs no group.
-	ZeroLimits string
+	ZeroLimits string `json:"zero_limits,omitempty"`
 }
 
 // MergeGroupWarnings sorts the warnings in place, and adds up those of a topic's shards.

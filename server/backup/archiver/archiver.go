@@ -230,21 +230,22 @@ func (j *job) head() *chain.Head {
 // Stats returns the status of the archive.
 func (a *Archiver) Stats() stats.Archive {
 	r := a.o.Role.Get()
-	f := stats.Archive{Role: r.Role, Chain: r.Chain, By: r.By, Within: a.o.Role.Limit(), Files: a.files.Load(), Bytes: a.bytes.Load()}
+	f := stats.Archive{Files: a.files.Load(), Bytes: a.bytes.Load()}
+	f.Role, f.Chain, f.Within = r.Role, r.Chain, a.o.Role.Limit().Seconds()
 	f.On = a.o.Live.Config().BackupLog || !r.Writes()
 	if !a.wanted() {
 		return f
 	}
 	if idle := a.idle.Load(); idle != nil {
-		f.Trouble, f.Behind = idle.Text, time.Since(idle.Since)
+		f.Trouble, f.Behind = idle.Text, time.Since(idle.Since).Seconds()
 	}
 	if j := a.job.Load(); j != nil {
 		j.mu.Lock()
 		defer j.mu.Unlock()
-		f.Behind, f.Trouble, f.Oldest, f.Writes = time.Since(j.current), j.troubleLocked(), j.oldest, j.writes
-		f.Cause, f.Loss = causeOf(f.Trouble), j.loss
+		f.Behind, f.Trouble, f.BackTo = time.Since(j.current).Seconds(), j.troubleLocked(), j.oldest
+		f.Cause, f.Loss, f.Lost = causeOf(f.Trouble), j.loss.At, j.loss.What
 		if j.last != nil {
-			f.File, f.Lost, f.LacksBackup = j.last.Number, j.last.Lost, j.backedUp < j.last.Since
+			f.File, f.Gap, f.Lacks = j.last.Number, j.last.Lost, j.backedUp < j.last.Since
 		}
 	}
 	return f

@@ -84,7 +84,7 @@ func (a *Archiver) DemotionObstacle(ctx context.Context) string {
 		return "backup-log is not enabled, so a standby cannot receive this cluster's writes"
 	case f.Trouble != "":
 		return "log archiving is failing: " + f.Trouble
-	case j == nil || j.head() == nil || f.Behind > 2*standby.StuckAfter:
+	case j == nil || j.head() == nil || f.Behind > 2*standby.StuckAfter.Seconds():
 		return "the archive is behind: try again when it has caught up"
 	}
 	if _, err := j.newestUsable(ctx, j.head().Since); errors.Is(err, archive.ErrNone) {

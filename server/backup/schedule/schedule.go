@@ -102,7 +102,7 @@ func (s *Schedule) SetPlan(p Plan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p.To != s.plan.To || p.Chain != s.plan.Chain {
-		s.status = stats.Backups{Last: time.Now(), Running: s.status.Running, Failures: s.status.Failures}
+		s.status.BackupStatus, s.status.Took = stats.BackupStatus{Last: time.Now(), Running: s.status.Running}, 0
 		if s.cancel != nil {
 			s.cancel(errPlanChanged)
 		}
@@ -111,7 +111,7 @@ func (s *Schedule) SetPlan(p Plan) {
 			s.requested = time.Time{}
 		}
 	}
-	s.plan, s.status.Every = p, p.Every
+	s.plan, s.status.Every = p, p.Every.Seconds()
 	if p.To == "" {
 		s.status.Every = 0
 	}

@@ -163,13 +163,13 @@ func (s *Standby) Describe(f *stats.Archive) {
 		return
 	}
 	p, now := s.published.Load(), time.Now()
-	f.Role, f.On, f.Trouble, f.File, f.RecoveryPoint = meta.Follows, true, p.Trouble, p.File, p.Moment
+	f.Role, f.On, f.Trouble, f.File = meta.Follows, true, p.Trouble, p.File
 	if p.Seeds {
 		f.Trouble = "restoring a backup"
 	}
 	since := p.Moment
 	if h := p.Last; h != nil {
-		f.Lost, f.Demoted = h.Lost, h.Demoted
+		f.Gap, f.Demoted = h.Lost, h.Demoted
 		if h.Idle() {
 			since = h.Time
 		}
@@ -180,7 +180,7 @@ func (s *Standby) Describe(f *stats.Archive) {
 		}
 	}
 	if !since.IsZero() {
-		f.Behind = max(now.Sub(since), 0)
+		f.Behind = max(now.Sub(since), 0).Seconds()
 	}
 }
 
@@ -189,7 +189,7 @@ func (s *Standby) Describe(f *stats.Archive) {
 func (s *Standby) Lag() (behind time.Duration, catchesUp bool) {
 	var f stats.Archive
 	s.Describe(&f)
-	return f.Behind, f.On && !s.caughtUp.Load() && s.published.Load().Trouble == ""
+	return time.Duration(f.Behind * float64(time.Second)), f.On && !s.caughtUp.Load() && s.published.Load().Trouble == ""
 }
 
 // quietAfter returns the longest time between the archive file h and the next one, as long as any node of the writing cluster can

@@ -69,8 +69,15 @@ func (m *Monitor) MeasureSkew() { m.measure(context.Background()) }
 
 // Stats returns the current offsets. It does not block.
 func (m *Monitor) Stats() stats.Clocks {
+	f := m.offsets()
+	return stats.Clocks{Now: time.Now(), System: f.System.Seconds(), Partition: f.Partition.Seconds()}
+}
+
+type offsets struct{ System, Partition time.Duration }
+
+func (m *Monitor) offsets() offsets {
 	skew := m.Skew()
-	f := stats.Clocks{System: -larger(skew.Min, skew.Max)}
+	f := offsets{System: -larger(skew.Min, skew.Max)}
 	for _, pt := range m.o.Partitions() {
 		if pt.Leads() {
 			offset := time.Duration(pt.Now()-m.o.Wall().UnixMilli()) * time.Millisecond
@@ -93,10 +100,10 @@ func (m *Monitor) Run(ctx context.Context) {
 	var measured time.Time // by the wall clock, so that setting it causes a survey
 	var w warnings
 	check := func() {
-		now, f := m.o.Wall().Round(0), m.Stats()
+		now, f := m.o.Wall().Round(0), m.offsets()
 		if now.Sub(measured).Abs() >= measureEvery || larger(f.System, f.Partition).Abs() > agreeWithin {
 			m.measure(ctx)
-			measured, f = now, m.Stats()
+			measured, f = now, m.offsets()
 		}
 		if ctx.Err() == nil {
 			w.log(m.o.Logger, f)
@@ -109,7 +116,7 @@ func (m *Monitor) Run(ctx context.Context) {
 // warnings limits how often each difference is logged.
 type warnings struct{ ahead, behind, system warning }
 
-func (w *warnings) log(to *slog.Logger, f stats.Clocks) {
+func (w *warnings) log(to *slog.Logger, f offsets) {
 	if w.ahead.due(f.Partition) {
 		to.Warn("partition clock is ahead of the system time; if the system time is correct, run millrace cluster sync-clock",
 			"code", "partition-clock-ahead", "ahead", f.Partition.Round(time.Second))

@@ -32,10 +32,7 @@ func (c *Collector) OwnClients() (own overview.Clients) {
 	})
 	own.List = display.Text(b.String())
 	seen := c.o.Users.Seen()
-	own.Since = seen.Since
-	for _, s := range seen.Users {
-		own.Seen = append(own.Seen, overview.Sighting{User: display.Text(s.User), At: s.At, Addr: display.Text(s.Addr), Name: display.Text(s.Name)})
-	}
+	own.Since, own.Seen = seen.Since, seen.Users
 	return own
 }
 

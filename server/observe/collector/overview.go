@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/release"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/cluster/membership"
@@ -88,9 +89,9 @@ func (c *Collector) makeOverview() *overview.Report {
 	} else {
 		c.o.Membership.Observer.Describe(r, membership.OverviewWithin)
 	}
-	r.Streams, r.InAll, r.DeadLetters = w.streams.Streams, w.streams.InAll, w.deadLetters
-	r.GroupWarnings = w.groups
-	r.FutureStreams = w.future
+	r.Streams, r.InAll, r.DeadLetters = w.streams.Streams, w.streams.InAll, overview.DeadLetterStreamsOf(w.warnings.deadLetters)
+	r.GroupWarnings = w.warnings.groups
+	r.FutureStreams = w.warnings.future
 	r.Unsharded = c.o.Partitions.Modes.Sharding().Unsharded()
 	r.Evaluate()
 	return r
@@ -98,9 +99,19 @@ func (c *Collector) makeOverview() *overview.Report {
 
 // OwnOverview is what the node reports about itself.
 func (c *Collector) OwnOverview() overview.Node {
-	f := c.Stats(stats.OfServer | stats.OfMemory | stats.OfLog | stats.OfSnapshots | stats.OfBackups | stats.OfArchive | stats.OfPacks | stats.OfPartitions | stats.OfClients)
-	o := overview.NodeOf(f)
-	o.Clocks = overview.ClocksOf(f)
+	f := c.Stats(stats.OfMemory | stats.OfLog | stats.OfBackups | stats.OfArchive | stats.OfPacks | stats.OfPartitions | stats.OfClients)
+	o := overview.Node{
+		State: "up", Known: true, Since: c.o.Started, Version: release.Version, CertEnds: c.o.Certs.Expires(),
+		DiskFree: f.Log.DiskFree, DiskSize: f.Log.DiskSize, DiskLow: f.Log.DiskScarce, Refuses: f.Log.Refuses,
+		Fsync: f.Log.Fsync, Synced: f.Log.SyncTook.Quantile(0.99), SaveFailed: c.o.Partitions.Snapshotter.Stats().Failed,
+		Memory: f.Memory.Used, MaxMemory: f.Memory.Limit, MemoryLow: f.Memory.Scarce,
+		Differing: f.Total().Differing, Unsaved: f.Total().Unsaved, Clients: f.Clients.Connected,
+		Backups: f.Backups.BackupStatus, Archive: f.Archive.ArchiveStatus, ColdEntries: f.Packs.ColdEntries, Clocks: f.Clocks,
+	}
+	_, o.Level = c.o.Partitions.Levels()
+	if f.Running >= overview.LongCommand {
+		o.Running = f.Running.Seconds()
+	}
 	o.Writes = c.Health.WritesAfter(0) // ignore unanswered PINGs: a node that hangs could not report that anyway
 	if o.Writes.Refused() {
 		o.RefusedSince = c.Health.log.since()

@@ -151,5 +151,8 @@ func (c *Collector) logStats() stats.Log {
 func (c *Collector) archiveStats() stats.Archive {
 	f := c.o.Archiver.Stats()
 	c.o.Standby.Describe(&f)
+	if !f.On {
+		return stats.Archive{}
+	}
 	return f
 }

@@ -48,6 +48,7 @@ func (c *Streams) streams(o stats.StreamOptions, withWarnings bool) (r overview.
 		w.future = append(w.future, a.Future...)
 	}
 	w.groups = stats.MergeGroupWarnings(w.groups)
+	w.future = stats.MergeFutureStreams(w.future)
 	f, mayLag := parts[0], c.o.Live.Config().GroupMayLag.Of()
 	if merges {
 		topics := streamstats.WholeTopics(c.topicParts(answers), o.By, err == nil)
@@ -103,7 +104,7 @@ func (c *Streams) OutdatedGroups() string {
 		return ""
 	}
 	o := c.complete(stats.StreamOptions{})
-	return overview.OutdatedGroups(overview.GroupWarningsOf(c.views().GroupWarnings(o)))
+	return overview.OutdatedGroups(c.views().GroupWarnings(o))
 }
 
 // Tracked implements recorder.Options.Streams.

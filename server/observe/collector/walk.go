@@ -13,10 +13,8 @@ const walkRest = 10
 
 // walk caches the part of the overview report that describes the streams.
 type walk struct {
-	streams     overview.Streams
-	deadLetters []overview.DeadLetterStream
-	groups      []overview.GroupWarning
-	future      []overview.FutureStream
+	streams  overview.Streams
+	warnings streamWarnings
 
 	made time.Time
 	took time.Duration
@@ -29,9 +27,7 @@ func (w *walk) renew(s *Streams, now time.Time) {
 	}
 	began := time.Now()
 	streams, warnings, err := s.streams(stats.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
-	w.streams, w.deadLetters = streams, overview.DeadLetterStreamsOf(warnings.deadLetters)
-	w.groups = overview.GroupWarningsOf(warnings.groups)
-	w.future = overview.FutureStreamsOf(warnings.future)
+	w.streams, w.warnings = streams, warnings
 	if err != nil {
 		began = time.Now() // do not count the wait for an unresponsive node, which would prolong the caching
 	}

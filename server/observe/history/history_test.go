@@ -13,11 +13,11 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/observe/history"
 	"github.com/millrace-io/millrace/storage/vfs"
-
-	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var noon = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
@@ -276,11 +276,11 @@ func TestUsersAreBounded(t *testing.T) {
 	disk := vfs.NewMem()
 	all := stats.Seen{Since: at(0)}
 	for i := range 20_000 {
-		all.Users = append(all.Users, stats.Sighting{User: fmt.Sprintf("user %d", i), At: at(i), Addr: "10.0.0.1:50000"})
+		all.Users = append(all.Users, stats.Sighting{User: display.Text(fmt.Sprintf("user %d", i)), At: at(i), Addr: "10.0.0.1:50000"})
 	}
 	h := history.Open(disk, "d")
 	for i := range 10 {
-		all.Users[0].Name = strings.Repeat("x", i)
+		all.Users[0].Name = display.Text(strings.Repeat("x", i))
 		if err := h.SaveUsers(all); err != nil {
 			t.Fatal(err)
 		}

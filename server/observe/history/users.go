@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -47,7 +48,7 @@ func appendSeen(seen stats.Seen) []byte {
 	for _, s := range users {
 		end := len(b)
 		b = appendTime(b, s.At)
-		for _, text := range []string{s.User, s.Addr, s.Name} {
+		for _, text := range []display.Text{s.User, s.Addr, s.Name} {
 			b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
 		}
 		if len(b) > maxSeen {
@@ -67,7 +68,9 @@ func readSeen(payload []byte) (seen stats.Seen, ok bool) {
 	r := reader{b: payload}
 	seen.Since = r.time()
 	for len(r.b) > 0 {
-		seen.Users = append(seen.Users, stats.Sighting{At: r.time(), User: r.text(), Addr: r.text(), Name: r.text()})
+		seen.Users = append(seen.Users, stats.Sighting{
+			At: r.time(), User: display.Text(r.text()), Addr: display.Text(r.text()), Name: display.Text(r.text()),
+		})
 	}
 	return seen, !r.bad
 }

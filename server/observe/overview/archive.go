@@ -17,36 +17,9 @@ const (
 	gapWarningFor = time.Hour
 )
 
-// Archive describes the progress of log archiving or, on a standby, of following the archive. It is zero without backup-log.
-type Archive struct {
-	Role    string    `json:"role"` // leads, demotes, follows or replaced
-	Chain   string    `json:"chain"`
-	File    uint64    `json:"file"`
-	Behind  float64   `json:"behind_seconds"`
-	Trouble string    `json:"trouble"`          // why it makes no progress; empty if it does
-	Within  float64   `json:"within_seconds"`   // 0 means no limit
-	BackTo  time.Time `json:"back_to,omitzero"` // the earliest recovery point
-	Gap     time.Time `json:"last_gap,omitzero"`
-	Demoted bool      `json:"demoted,omitempty"`      // the archive's last file records that the primary was demoted
-	Lacks   bool      `json:"lacks_backup,omitempty"` // no base backup covers the newest files yet
-	// Loss is when files needed for a restore were last found to be missing. Lost names those files.
-	Loss time.Time `json:"last_loss,omitzero"`
-	Lost string    `json:"lost,omitempty"`
-}
-
-func archiveOf(f *stats.Archive) Archive {
-	if !f.On {
-		return Archive{}
-	}
-	return Archive{
-		Role: f.Role, Chain: f.Chain, File: f.File, Behind: f.Behind.Seconds(), Trouble: f.Trouble, Within: f.Within.Seconds(),
-		BackTo: f.Oldest, Gap: f.Lost, Demoted: f.Demoted, Lacks: f.LacksBackup, Loss: f.Loss.At, Lost: f.Loss.What,
-	}
-}
-
 // Archive merges the archive state of all nodes. In a primary cluster it uses the smallest lag, because only one node writes the
 // archive. In a standby cluster it uses the largest lag, because every node replays the archive.
-func (r *Report) Archive() (all Archive) {
+func (r *Report) Archive() (all stats.ArchiveStatus) {
 	for i := range r.Nodes {
 		a := r.Nodes[i].Archive
 		if a.Role != "" && (all.Role == "" || a.Follows() == (a.Behind > all.Behind)) {
@@ -55,30 +28,6 @@ func (r *Report) Archive() (all Archive) {
 		all.Trouble = cmp.Or(all.Trouble, a.Trouble)
 	}
 	return all
-}
-
-// Follows reports whether the node is a standby.
-func (a Archive) Follows() bool { return a.Role == "follows" }
-
-// Brief returns a short summary such as "archive lag 3 seconds, earliest recovery point 15 December 06:00", or "" if there is no
-// archive.
-func (a Archive) Brief() string { return a.briefIn(time.Local) }
-
-func (a Archive) briefIn(zone *time.Location) string {
-	lag := "lag " + display.Age(seconds(a.Behind))
-	switch {
-	case a.Role == "":
-		return ""
-	case a.Follows():
-		return "standby, " + lag
-	case a.Role == "replaced":
-		return "replaced by another cluster"
-	case a.Role == "demotes":
-		return "being demoted, archive " + lag
-	case a.BackTo.IsZero() || a.Lacks && !a.Loss.IsZero():
-		return "archive " + lag + ", no usable base backup"
-	}
-	return "archive " + lag + ", earliest recovery point " + a.BackTo.In(zone).Format("2 January 15:04")
 }
 
 func (r *Report) checkArchive() {

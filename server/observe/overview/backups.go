@@ -1,9 +1,12 @@
 package overview
 
-import "github.com/millrace-io/millrace/internal/display"
+import (
+	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
+)
 
 // Backups merges the backup state of all nodes. Its time is by the clock of the queried node.
-func (r *Report) Backups() (all Backups) {
+func (r *Report) Backups() (all stats.BackupStatus) {
 	for i := range r.Nodes {
 		b := r.Nodes[i].Backups
 		if b.Every == 0 {

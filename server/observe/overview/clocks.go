@@ -8,33 +8,6 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
-// Clocks describes a node's clocks; see stats.Clocks. Versions before 0.6.0 do not report it.
-type Clocks struct {
-	Now       time.Time `json:"now"` // by its system clock
-	System    float64   `json:"system_offset_seconds"`
-	Partition float64   `json:"partition_offset_seconds"`
-}
-
-// ClocksOf describes the clocks in a node's metrics.
-func ClocksOf(f *stats.Node) Clocks {
-	return Clocks{f.Server.Now, f.Clocks.System.Seconds(), f.Clocks.Partition.Seconds()}
-}
-
-// FutureStream is a stream whose last ID is ahead of its partition's clock.
-type FutureStream struct {
-	Database int          `json:"database"`
-	Stream   display.Text `json:"stream"`
-	Last     int64        `json:"last"` // millisecond part of that ID
-}
-
-// FutureStreamsOf builds the list from the metrics of all partitions.
-func FutureStreamsOf(all []stats.FutureStream) (list []FutureStream) {
-	for _, s := range stats.MergeFutureStreams(all) {
-		list = append(list, FutureStream{s.Database, display.Text(s.Stream), s.Last})
-	}
-	return list
-}
-
 // localTime converts a time from a node's system clock to that of the queried node.
 func (r *Report) localTime(n *Node, t time.Time) time.Time {
 	if n.Self || n.Clocks.Now.IsZero() {

@@ -5,12 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 func TestFutureIDsAreNamedButHealthy(t *testing.T) {
 	r := newShop(func(r *overview.Report) {
-		r.FutureStreams = []overview.FutureStream{{Stream: "orders"}, {Database: 2, Stream: "jobs"}}
+		r.FutureStreams = []stats.FutureStream{{Stream: "orders"}, {Database: 2, Stream: "jobs"}}
 	})
 	if text := findingsText(r); !strings.Contains(text, "in the future in orders and jobs (db2).") || !strings.HasPrefix(r.Sentence, "Healthy") {
 		t.Errorf("%s %s", r.Sentence, text)
@@ -21,7 +22,7 @@ func TestNewestBackupDoesNotDependOnSystemClocks(t *testing.T) {
 	r := shop()
 	set := func(n *overview.Node, file string, ahead, age time.Duration) {
 		n.Clocks.Now = r.At.Add(ahead)
-		n.Backups = overview.Backups{Every: 3600, File: file, Last: n.Clocks.Now.Add(-age)}
+		n.Backups = stats.BackupStatus{Every: 3600, File: file, Last: n.Clocks.Now.Add(-age)}
 	}
 	set(&r.Nodes[0], "old", 0, time.Hour)
 	set(&r.Nodes[1], "old", 24*time.Hour, time.Hour)

@@ -53,8 +53,8 @@ func (r *Report) disk() Vital {
 		v.More = display.Bytes(n.DiskUsed()) + " of " + display.Bytes(n.DiskSize) + " used"
 	}
 	v.More = r.on(n, v.More)
-	if n.ColdEntries.Bytes > 0 {
-		v.More = both(v.More, display.Bytes(n.ColdEntries.Bytes)+" of cold entries")
+	if n.ColdEntries.Files > 0 {
+		v.More = both(v.More, display.Bytes(n.ColdEntries.Files)+" of cold entries")
 	}
 	if n.fills() && !n.Refuses {
 		v.More = both(v.More, "full"+n.fullIn(r.At))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -19,14 +20,14 @@ func streamWith(groups ...overview.Group) overview.Stream {
 }
 
 // backups returns the backups of a node whose last known backup has the given age.
-func backups(age time.Duration) overview.Backups {
-	return overview.Backups{Every: (6 * time.Hour).Seconds(), Last: noon.Add(-age)}
+func backups(age time.Duration) stats.BackupStatus {
+	return stats.BackupStatus{Every: (6 * time.Hour).Seconds(), Last: noon.Add(-age)}
 }
 
 // archive sets the archive lag, in seconds, that the first nodes report. It returns the first node's archive state.
-func archive(r *overview.Report, role string, behind ...float64) *overview.Archive {
+func archive(r *overview.Report, role string, behind ...float64) *stats.ArchiveStatus {
 	for i, seconds := range behind {
-		r.Nodes[i].Archive = overview.Archive{Role: role, File: 7, Behind: seconds}
+		r.Nodes[i].Archive = stats.ArchiveStatus{Role: role, File: 7, Behind: seconds}
 	}
 	return &r.Nodes[0].Archive
 }
@@ -162,13 +163,13 @@ func TestFindings(t *testing.T) {
 		{overview.Fails, "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
 		{overview.TimesOut, "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
 		{overview.ZeroLimit, "s deletes every entry, because it has MAXBYTES 0 and MAXAGE 0 without ACKED", func(r shop) {
-			r.GroupWarnings = []overview.GroupWarning{{Stream: "s", ZeroLimits: "MAXBYTES MAXAGE"}}
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", ZeroLimits: "MAXBYTES MAXAGE"}}
 		}, none},
-		{overview.Parked, "s / g has 2 parked jobs. Set DEADLETTER", func(r shop) { r.GroupWarnings = []overview.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
+		{overview.Parked, "s / g has 2 parked jobs. Set DEADLETTER", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
 		{overview.LevelLow, "Upgrade the remaining nodes, then run", func(r shop) {
-			r.GroupWarnings, r.Nodes[2].Version = []overview.GroupWarning{{Stream: "s", Group: "g", Outdated: true}}, "1"
+			r.GroupWarnings, r.Nodes[2].Version = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}}, "1"
 		}, none},
-		{overview.LevelLow, "This affects s / g. Run millrace cluster upgrade", func(r shop) { r.GroupWarnings = []overview.GroupWarning{{Stream: "s", Group: "g", Outdated: true}} }, none},
+		{overview.LevelLow, "This affects s / g. Run millrace cluster upgrade", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}} }, none},
 		{overview.Importing, "The import from old is in sync. You can cut over now.", func(r shop) { addImport(r, overview.Following, 0) }, func(r shop) { addImport(r, overview.Following, 0).Silent = true }},
 		{overview.Importing, "The import from old completed at 11:01.", func(r shop) { addImport(r, overview.Moved, 59) }, func(r shop) { addImport(r, overview.Moved, 59); r.At = noon.Add(time.Minute) }},
 		{overview.DeadLetters, "dead has 17 dead letters, the latest at 11:00. Fix the cause, then redrive them.", func(r shop) { deadLetters(r, time.Hour) }, func(r shop) { deadLetters(r, 25*time.Hour) }},

@@ -9,31 +9,11 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
-// GroupWarning describes a consumer group that needs an operator; see stats.GroupWarning.
-type GroupWarning struct {
-	Database   int          `json:"database"`
-	Stream     display.Text `json:"stream"`
-	Group      display.Text `json:"group"`
-	Parked     int          `json:"parked,omitempty"`
-	Outdated   bool         `json:"needs_upgrade,omitempty"`
-	ZeroLimits string       `json:"zero_limits,omitempty"`
-}
-
-// GroupWarningsOf builds the warnings from their metrics.
-func GroupWarningsOf(all []stats.GroupWarning) (list []GroupWarning) {
-	for _, w := range all {
-		list = append(list, GroupWarning{w.Database, display.Text(w.Stream), display.Text(w.Group), w.Parked, w.Outdated, w.ZeroLimits})
-	}
-	return list
-}
-
-func (w *GroupWarning) name() string { return w.Stream.Short() + " / " + w.Group.Short() }
-
 // maxOutdatedNames is how many groups OutdatedGroups names.
 const maxOutdatedNames = 10
 
 // OutdatedGroups names the groups that need a higher feature level, or returns "" if there are none.
-func OutdatedGroups(all []GroupWarning) string {
+func OutdatedGroups(all []stats.GroupWarning) string {
 	var list []string
 	for _, w := range all {
 		switch {
@@ -41,9 +21,9 @@ func OutdatedGroups(all []GroupWarning) string {
 		case len(list) == maxOutdatedNames:
 			return display.And(append(list, "others"))
 		case w.Database != 0:
-			list = append(list, fmt.Sprintf("%s (db%d)", w.name(), w.Database))
+			list = append(list, fmt.Sprintf("%s (db%d)", groupName(w.Stream, w.Group), w.Database))
 		default:
-			list = append(list, w.name())
+			list = append(list, groupName(w.Stream, w.Group))
 		}
 	}
 	if len(list) == 0 {
@@ -73,7 +53,7 @@ func (r *Report) checkGroupWarnings() {
 		}
 		if w.Parked > 0 {
 			r.add(Finding{
-				Kind: Parked, About: w.name(), Database: w.Database, Stream: w.Stream, Group: w.Group,
+				Kind: Parked, About: groupName(w.Stream, w.Group), Database: w.Database, Stream: w.Stream, Group: w.Group,
 				Says: "has " + display.Count(w.Parked, "parked job", "parked jobs"),
 				More: "Set DEADLETTER to move jobs that failed with FATAL to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.",
 			})

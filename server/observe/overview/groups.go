@@ -97,7 +97,12 @@ func (g *Group) Why() string {
 }
 
 // Cause explains why a group is late, as far as the state of its consumers shows.
-func (g *Group) Cause(now time.Time) string { return g.cause(now) + g.Blocker.sentence() }
+func (g *Group) Cause(now time.Time) string {
+	if g.Blocker.ID == "" {
+		return g.cause(now)
+	}
+	return g.cause(now) + " The oldest job that blocks an ORDERBY value is " + g.Blocker.ID + ", " + g.Blocker.State() + "."
+}
 
 func (g *Group) cause(now time.Time) string {
 	inactive, latest := 0, 0.0
@@ -171,3 +176,5 @@ func names(all []display.Text) string {
 	}
 	return display.And(words)
 }
+
+func groupName(stream, group display.Text) string { return stream.Short() + " / " + group.Short() }

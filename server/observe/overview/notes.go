@@ -19,8 +19,8 @@ func (r *Report) notes() (notes []string) {
 				"stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. "+
 				"The upgrade prevents a rollback, and older entries then have one copy on disk: take a backup first.")
 		}
-		if n.ColdEntries.Bytes > 0 && r.hasOnlyReplica(n) && r.Backups().File == "" {
-			notes = append(notes, r.about(n)+" has cold entries ("+display.Bytes(n.ColdEntries.Bytes)+") with neither a replica nor "+
+		if n.ColdEntries.Files > 0 && r.hasOnlyReplica(n) && r.Backups().File == "" {
+			notes = append(notes, r.about(n)+" has cold entries ("+display.Bytes(n.ColdEntries.Files)+") with neither a replica nor "+
 				"a scheduled backup, so a damaged file loses entries. "+r.backupAdvice())
 		}
 	}

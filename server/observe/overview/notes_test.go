@@ -4,11 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 func TestNotesAreNotWarnings(t *testing.T) {
-	cold := overview.ColdEntries{Bytes: 5e6}
+	cold := stats.ColdEntries{Files: 5e6}
 	for name, row := range map[string]struct {
 		node   overview.Node
 		voters []string // nil for a standalone node
@@ -21,8 +22,8 @@ func TestNotesAreNotWarnings(t *testing.T) {
 		"one copy":                {node: overview.Node{ColdEntries: cold}, want: "Set backup-to"},
 		"one replica":             {node: overview.Node{ColdEntries: cold}, voters: []string{"a"}, want: "Set backup-to"},
 		"two replicas":            {node: overview.Node{ColdEntries: cold}, voters: []string{"a", "b"}},
-		"before the first backup": {node: overview.Node{ColdEntries: cold, Backups: overview.Backups{Every: 60}}, want: "not completed"},
-		"backup":                  {node: overview.Node{ColdEntries: cold, Backups: overview.Backups{Every: 60, File: "f"}}},
+		"before the first backup": {node: overview.Node{ColdEntries: cold, Backups: stats.BackupStatus{Every: 60}}, want: "not completed"},
+		"backup":                  {node: overview.Node{ColdEntries: cold, Backups: stats.BackupStatus{Every: 60, File: "f"}}},
 	} {
 		row.node.ID, row.node.State, row.node.Known = "a", "up", true
 		r := overview.Report{

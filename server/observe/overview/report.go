@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Report is a point-in-time view of a node or its whole cluster. Its JSON encoding is the reply of MILLRACE OVERVIEW.
@@ -32,9 +33,9 @@ type Report struct {
 	History     History            `json:"history"`
 	LinkFaults  []LinkFault        `json:"link_faults,omitempty"`
 	// GroupWarnings lists the first groups that have parked entries or need a higher feature level, and streams with a zero limit.
-	GroupWarnings []GroupWarning `json:"group_warnings,omitempty"`
+	GroupWarnings []stats.GroupWarning `json:"group_warnings,omitempty"`
 	// FutureStreams lists some of the streams whose IDs are ahead of the clock.
-	FutureStreams []FutureStream `json:"future_streams,omitempty"`
+	FutureStreams []stats.FutureStream `json:"future_streams,omitempty"`
 }
 
 // Node is a cluster member or a standalone node.
@@ -66,17 +67,17 @@ type Node struct {
 	Writes    Writes `json:"writes"`          // whether clients can write; not reported by version 0.2.0
 	// RefusedSince is when the node started refusing writes. It is zero if the node accepts writes or, like version 0.2.0, does not
 	// report the time.
-	RefusedSince time.Time   `json:"writes_refused_since,omitzero"`
-	Fsync        string      `json:"fsync"` // the fsync setting; empty if the node does not report it
-	Differing    int         `json:"replicas_differing"`
-	SaveFailed   bool        `json:"snapshot_failed"`
-	Unsaved      uint64      `json:"unsaved_entries"` // log entries to replay at the next start
-	Synced       float64     `json:"synced_seconds"`  // 99th percentile of sync latency since startup
-	Clients      int         `json:"clients"`
-	Backups      Backups     `json:"backups"`
-	Archive      Archive     `json:"archive,omitzero"`
-	Clocks       Clocks      `json:"clocks,omitzero"`
-	ColdEntries  ColdEntries `json:"old_entries,omitzero"`
+	RefusedSince time.Time           `json:"writes_refused_since,omitzero"`
+	Fsync        string              `json:"fsync"` // the fsync setting; empty if the node does not report it
+	Differing    int                 `json:"replicas_differing"`
+	SaveFailed   bool                `json:"snapshot_failed"`
+	Unsaved      uint64              `json:"unsaved_entries"` // log entries to replay at the next start
+	Synced       float64             `json:"synced_seconds"`  // 99th percentile of sync latency since startup
+	Clients      int                 `json:"clients"`
+	Backups      stats.BackupStatus  `json:"backups"`
+	Archive      stats.ArchiveStatus `json:"archive,omitzero"`
+	Clocks       stats.Clocks        `json:"clocks,omitzero"`
+	ColdEntries  stats.ColdEntries   `json:"old_entries,omitzero"`
 	// DiskFull is when the disk will be full at the growth rate of the last hours. It is zero if that is unknown or far off.
 	DiskFull time.Time `json:"disk_full_at,omitzero"`
 	// Running is how long a command or script has been blocking a partition, from LongCommand on.
@@ -93,26 +94,6 @@ type Node struct {
 	Import *Import `json:"move,omitempty"`
 
 	doubted bool // see DoubtNode
-}
-
-// ColdEntries describes the stream entries that a node keeps only on disk.
-type ColdEntries struct {
-	Budget  int64   `json:"stream_memory"` // effective value of stream-memory, in bytes; 0 if all entries stay in memory
-	Bytes   int64   `json:"bytes"`         // size of the files
-	Damaged int     `json:"damaged"`
-	Behind  float64 `json:"behind_seconds"` // how long the backlog of unwritten entries has exceeded what stream-memory allows
-}
-
-// Backups is a node's view of the cluster's scheduled backups.
-type Backups struct {
-	Every   float64   `json:"every_seconds"` // backup interval; 0 if backups are disabled
-	Last    time.Time `json:"last,omitzero"` // time of the last backup; before the first one, when the node started scheduling backups
-	File    string    `json:"file"`          // empty before the first backup
-	Bytes   int64     `json:"bytes"`
-	Running bool      `json:"running"` // the node is making a backup
-	Makes   string    `json:"makes"`   // name of the running backup; empty if other nodes need not wait for it
-	Failed  bool      `json:"failed"`  // the node's last attempt failed
-	Left    bool      `json:"left"`    // this node should make the backups but has no backup-to, so other nodes make them
 }
 
 // Event is a line of a node's log that is relevant to operators.
@@ -222,17 +203,17 @@ type Group struct {
 	Waiting  int            `json:"waiting"`                    // pending entries that wait for another entry with the same value of ORDERBY
 	Blocked  bool           `json:"blocked_by_order,omitempty"` // the group lags because entries wait for their ORDERBY predecessor
 	Dead     uint64         `json:"dead_letters"`               // entries dead-lettered since the group was created
-	Rules    Rules          `json:"rules,omitzero"`
+	Rules    stats.Rules    `json:"rules,omitzero"`
 
 	Backlog    int64 `json:"backlog"`     // entries that need a consumer now, or have one
 	LagBlocked int64 `json:"lag_blocked"` // the part of Lag that ORDERBY, KEYLIMIT or KEYRATE holds back
 	Parked     int   `json:"parked"`      // pending entries that have failed permanently
 
-	AckWait  float64 `json:"ack_wait_seconds,omitempty"`
-	TimesOut bool    `json:"times_out,omitempty"` // jobs keep outlasting ACKWAIT
-	Blocker  Blocker `json:"blocker,omitzero"`    // the oldest one
+	AckWait  float64       `json:"ack_wait_seconds,omitempty"`
+	TimesOut bool          `json:"times_out,omitempty"` // jobs keep outlasting ACKWAIT
+	Blocker  stats.Blocker `json:"blocker,omitzero"`    // the oldest one
 
-	Shards []GroupShard `json:"shards,omitempty"` // only if a single topic was requested
+	Shards []stats.GroupShard `json:"shards,omitempty"` // only if a single topic was requested
 }
 
 // IsQueue reports whether the group is a work queue, which redelivers unfinished entries to other consumers.

@@ -25,15 +25,6 @@ type Shard struct {
 	Node        string `json:"node"` // address of the partition's leader; empty if there is none
 }
 
-// GroupShard is the state of a consumer group in one shard.
-type GroupShard struct {
-	Number        int          `json:"shard"`
-	Lag           int64        `json:"lag"`
-	Pending       int          `json:"pending"`
-	LastDelivered string       `json:"last_delivered_id"`
-	Owner         display.Text `json:"owner,omitempty"`
-}
-
 func topicOf(t *stats.Topic) *Topic {
 	if t == nil {
 		return nil
@@ -49,13 +40,6 @@ func ShardsOf(t *stats.Topic) []Shard {
 	}
 	for _, s := range t.Found {
 		all[s.Number] = Shard{Number: s.Number, Length: s.Length, Added: s.Added}
-	}
-	return all
-}
-
-func groupShardsOf(shards []stats.GroupShard) (all []GroupShard) {
-	for _, s := range shards {
-		all = append(all, GroupShard{s.Number, s.Lag, s.Pending, s.LastDelivered, display.Text(s.Owner)})
 	}
 	return all
 }

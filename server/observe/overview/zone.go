@@ -13,4 +13,4 @@ func (r *Report) SetZone(zone *time.Location) {
 }
 
 // ArchiveBrief is like Archive.Brief, in the report's time zone.
-func (r *Report) ArchiveBrief() string { return r.Archive().briefIn(cmp.Or(r.zone, time.Local)) }
+func (r *Report) ArchiveBrief() string { return r.Archive().BriefIn(cmp.Or(r.zone, time.Local)) }

@@ -1,6 +1,7 @@
 package streamstats
 
 import (
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -37,7 +38,7 @@ func (vs Views) FutureStreams(o stats.StreamOptions) (all []stats.FutureStream) 
 		opens := func(s *summary) bool { return s.lastID > limit && len(all) < maxFutureStreams }
 		t.walk(opens, func(k *keyspace.Key) {
 			if last := lastIDTime(k); last > limit && len(all) < maxFutureStreams {
-				all = append(all, stats.FutureStream{Database: t.in.db, Stream: []byte(topic.NameOf(k.Name())), Last: last})
+				all = append(all, stats.FutureStream{Database: t.in.db, Stream: display.Text(topic.NameOf(k.Name())), Last: last})
 			}
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -24,21 +25,21 @@ func ruleStats(s *keyspace.StreamValue, g *groups.Group, now int64) stats.Rules 
 	t := g.Tally()
 	return stats.Rules{
 		Skipped: t.Skipped, Expired: t.Expired, Paused: g.Rules().Paused(now), PausedUntil: commands.PauseEnd(g, now),
-		BlockedBy: string(groups.ObstacleOf(g, s.Stream, now)), Owner: g.Name(g.Rules().Owner()), Epoch: t.Epoch,
+		BlockedBy: string(groups.ObstacleOf(g, s.Stream, now)), Owner: display.Text(g.Name(g.Rules().Owner())), Epoch: t.Epoch,
 	}
 }
 
 // addRuleDetails adds the statistics that must read entries. It omits them if cold entries are unreadable.
 func addRuleDetails(to *stats.Stream, s *keyspace.StreamValue) {
 	defer streams.Catch(new(error))
-	missing := map[string]bool{}
+	missing := map[display.Text]bool{}
 	for i := range to.Shown {
 		shown := &to.Shown[i]
 		g := s.Group([]byte(shown.Name))
 		shown.Rules.Backlogs = longestBacklogs(s, g)
 		for _, field := range fieldsOfRules(g.Policy()) {
 			if _, known := missing[field]; !known {
-				missing[field] = s.Len() > 0 && !recentlyHad(s, field)
+				missing[field] = s.Len() > 0 && !recentlyHad(s, string(field))
 			}
 			if missing[field] {
 				shown.Rules.MissingFields = append(shown.Rules.MissingFields, field)
@@ -47,13 +48,13 @@ func addRuleDetails(to *stats.Stream, s *keyspace.StreamValue) {
 	}
 }
 
-func fieldsOfRules(p *groups.Policy) (names []string) {
+func fieldsOfRules(p *groups.Policy) (names []display.Text) {
 	f, _ := filter.Decode(p.Filter)
 	for _, t := range f.Terms() {
-		names = append(names, t.Field)
+		names = append(names, display.Text(t.Field))
 	}
 	if field, sorts := p.SortedBy(); sorts {
-		names = append(names, field)
+		names = append(names, display.Text(field))
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -80,7 +81,7 @@ func longestBacklogs(s *keyspace.StreamValue, g *groups.Group) (all []stats.Back
 			value, _ = filter.Value(cur.AppendFields(nil), field)
 		}
 		all = append(all, stats.Backlog{
-			Value: string(clip.Text(value, maxShownValue)), Entries: b.Entries, InFlight: b.InFlight,
+			Value: display.Text(clip.Text(value, maxShownValue)), Entries: b.Entries, InFlight: b.InFlight,
 			Blocker: blockerStats(g, b.Blocker),
 		})
 	}
@@ -92,5 +93,5 @@ func blockerStats(g *groups.Group, id streams.ID) stats.Blocker {
 		return stats.Blocker{}
 	}
 	p, _ := g.Get(id)
-	return stats.Blocker{ID: id.String(), Consumer: g.Name(p.Owner), Delayed: p.Owner == groups.NoOwner}
+	return stats.Blocker{ID: id.String(), Consumer: display.Text(g.Name(p.Owner)), Delayed: p.Owner == groups.NoOwner}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -259,10 +258,8 @@ func (z *summarizer) stream(k *keyspace.Key) summary {
 		if b.added > 0 && timeOfID(s.LastPacked()) < z.Now-recentWindow {
 			b.added = addedRecently(s, z.Now)
 		}
-		z.addGroups(&sum, &b, k, s)
-		if commands.ZeroLimits(s.Retention()) != nil {
-			sum.warned = rank{1, topic.NameOf(k.Name())}
-		}
+		z.addGroups(&sum, &b, s)
+		z.eachWarning(k, func(w stats.GroupWarning) { sum.warned = rank{1, string(w.Stream)} })
 		if s.InTopic() {
 			return sum
 		}
@@ -283,13 +280,10 @@ func entryBounds(valid *period, length, addedEver uint64, last streams.ID) strea
 	return b
 }
 
-func (z *summarizer) addGroups(sum *summary, b *streamBounds, k *keyspace.Key, s *keyspace.StreamValue) {
+func (z *summarizer) addGroups(sum *summary, b *streamBounds, s *keyspace.StreamValue) {
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		waiting, delivered := waitingSince(s.Stream, g), deliveredSince(g)
 		sum.waiting = min(sum.waiting, waiting)
-		if g.Parked() > 0 || z.view.IsOutdated(s, g) {
-			sum.warned = rank{1, topic.NameOf(k.Name())}
-		}
 		if s.InTopic() {
 			return true
 		}

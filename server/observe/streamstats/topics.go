@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/glob"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -193,7 +194,7 @@ func addShardDetails(f *stats.Stream, s *keyspace.StreamValue) {
 		shown := &f.Shown[i]
 		g := s.Group([]byte(shown.Name))
 		shown.Shards = []stats.GroupShard{{
-			Number: s.Shard().Number, Lag: shown.Lag, Pending: shown.Pending, LastDelivered: g.LastID().String(), Owner: g.Name(g.Rules().Owner()),
+			Number: s.Shard().Number, Lag: shown.Lag, Pending: shown.Pending, LastDelivered: g.LastID().String(), Owner: display.Text(g.Name(g.Rules().Owner())),
 		}}
 		if s.Len() == 0 { // a field is missing in the topic if it is missing in all shards
 			shown.Rules.MissingFields = fieldsOfRules(g.Policy())

@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -32,23 +33,27 @@ func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) 
 	for _, t := range vs.subtrees(&o) {
 		db := t.in.db
 		opens := func(s *summary) bool {
-			return s.warned.value > 0 && (db < last.Database || db == last.Database && s.warned.name <= last.Stream)
+			return s.warned.value > 0 && (db < last.Database || db == last.Database && s.warned.name <= string(last.Stream))
 		}
-		t.walk(opens, func(k *keyspace.Key) {
-			s := streamOf(k)
-			if options := commands.ZeroLimits(s.Retention()); options != nil {
-				add(stats.GroupWarning{Database: db, Stream: topic.NameOf(k.Name()), ZeroLimits: strings.Join(options, " ")})
-			}
-			s.EachGroup(func(name string, g *groups.Group) bool {
-				if outdated := t.in.view.IsOutdated(s, g); outdated || g.Parked() > 0 {
-					add(stats.GroupWarning{
-						Database: db, Stream: topic.NameOf(k.Name()), Group: name, Parked: g.Parked(), Outdated: outdated,
-					})
-				}
-				return true
-			})
-		})
+		t.walk(opens, func(k *keyspace.Key) { t.in.eachWarning(k, add) })
 	}
 	compact()
 	return all
+}
+
+// eachWarning measures a stream and its groups, and calls fn for those that need an operator. Which
+// streams have a warning is cached until they change, so that must not depend on the time.
+func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
+	report := func(group string, w stats.GroupWarning) {
+		if w != (stats.GroupWarning{}) {
+			w.Database, w.Stream, w.Group = z.db, display.Text(topic.NameOf(k.Name())), display.Text(group)
+			fn(w)
+		}
+	}
+	s := streamOf(k)
+	report("", stats.GroupWarning{ZeroLimits: strings.Join(commands.ZeroLimits(s.Retention()), " ")})
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		report(name, stats.GroupWarning{Parked: g.Parked(), Outdated: z.view.IsOutdated(s, g)})
+		return true
+	})
 }

@@ -289,7 +289,7 @@ func (p *Packer) Stats() stats.Packs {
 	f, sums := p.store.Stats(), p.sums()
 	f.Count, f.Bytes, f.Budget = sums.Packs, sums.PackSize, p.budget.Load()
 	if since := p.behind.Load(); since != 0 {
-		f.Behind = time.Since(time.Unix(0, since))
+		f.Behind = time.Since(time.Unix(0, since)).Seconds()
 	}
 	return f
 }

@@ -256,7 +256,8 @@ func (s *Store) Missing() int64 { return s.offers.missing() }
 func (s *Store) Stats() stats.Packs {
 	files := s.files.Stats()
 	return stats.Packs{
-		Files: files.Bytes, Dead: files.DeadBytes, Unwritten: s.Unwritten(), Cached: s.cache.bytes.Load(), Damaged: s.damaged.count(),
+		ColdEntries: stats.ColdEntries{Files: files.Bytes, Damaged: s.damaged.count()},
+		Dead:        files.DeadBytes, Unwritten: s.Unwritten(), Cached: s.cache.bytes.Load(),
 		Missing: s.offers.missing(), Repaired: s.repaired.Load(), Fetched: s.fetched.Load(),
 		Reads: s.reads.Load(), Hits: s.hits.Load(), Waits: s.waits.Load(), LongestWait: time.Duration(s.longestWait.Load()),
 	}

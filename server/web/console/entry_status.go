@@ -7,6 +7,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -63,7 +64,7 @@ func (r *request) lastIDs(p subject) ([]groupPosition, error) {
 
 func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (entryStatus, error) {
 	is := func(status, details string) (entryStatus, error) { return entryStatus{p.Group, status, details}, nil }
-	var shard overview.GroupShard
+	var shard stats.GroupShard
 	if len(g.Shards) > 0 {
 		shard = shardOfEntry(g, id)
 		last = shard.LastDelivered

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -22,7 +23,7 @@ type presence struct {
 // userPresence is the presence of one user.
 type userPresence struct {
 	Clients, Browsers int
-	Last              overview.Sighting // has a zero time if the user has not been seen since presence.Since
+	Last              stats.Sighting // has a zero time if the user has not been seen since presence.Since
 }
 
 // presence queries all nodes. It returns nil if the user lacks permission.

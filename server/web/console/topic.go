@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
 	"github.com/millrace-io/millrace/streams"
@@ -104,7 +105,7 @@ func perShard(isTopic bool) string {
 }
 
 // shardOfEntry returns the state of a topic's group in the shard that has an entry. g must cover all shards.
-func shardOfEntry(g *overview.Group, id string) overview.GroupShard {
+func shardOfEntry(g *overview.Group, id string) stats.GroupShard {
 	var parsed streams.ID
 	_, _ = fmt.Sscanf(id, "%d-%d", &parsed.Ms, &parsed.Seq) // the entry exists, so its ID is valid
 	return g.Shards[topic.Spec{Shards: len(g.Shards)}.ShardOfID(parsed)]
