@@ -209,7 +209,7 @@ func TestNextNodeBacksUp(t *testing.T) {
 			t.Error("the first node did not log that backup-to is unset")
 		}
 		if r := nodes[2].collector.Report(); !slices.ContainsFunc(r.Findings, func(i overview.Finding) bool {
-			return i.Kind == overview.BackupLeft && i.About == "Node "+nodes[0].addr
+			return i.Kind == "backup-left" && i.About == "Node "+nodes[0].addr
 		}) {
 			t.Errorf("no BackupLeft warning for the first node: %+v", r.Findings)
 		}

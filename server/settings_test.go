@@ -15,7 +15,6 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // lags is a value for a setting of the cluster, as a node's file may have it.
@@ -33,7 +32,7 @@ func goesBy(t *testing.T, p *process, value string) func() bool {
 
 func (p *process) looksAtSettings() bool {
 	for _, item := range p.collector.Report().Findings {
-		if item.Kind == overview.OtherValue {
+		if item.Kind == "setting-overruled" {
 			return true
 		}
 	}

@@ -253,7 +253,7 @@ func (w *world) shows(within time.Duration, kind overview.Kind) error {
 		r, err := w.overview(0)
 		has := overview.Kind("")
 		for _, i := range r.Findings {
-			if i.Kind == kind || kind == "" && (i.Kind == overview.ArchiveLate || i.Kind == overview.StandbyLate) {
+			if i.Kind == kind || kind == "" && (i.Kind == "archive-late" || i.Kind == overview.StandbyLate) {
 				has = i.Kind
 			}
 		}

@@ -30,40 +30,62 @@ func (r *Report) Archive() (all stats.ArchiveStatus) {
 	return all
 }
 
-func (r *Report) checkArchive() {
-	a := r.Archive()
+func describeLag(a stats.ArchiveStatus) string {
 	behind := "is " + display.Age(seconds(a.Behind)) + " behind"
 	if a.Trouble != "" {
 		behind += ": " + a.Trouble
 	}
-	switch age := seconds(a.Behind); {
-	case a.Role == "" || a.Role == "replaced":
-		return
+	return behind
+}
+
+func (r *Report) checkPrimary() {
+	switch a := r.Archive(); {
 	case a.Role == "demotes":
-		r.add(Finding{Kind: NoPrimary, Bad: true, About: "This cluster", Says: "is being demoted, and its archive " + behind, More: "It rejects writes, and has not written its final archive file yet."})
+		r.add(Finding{About: "This cluster", Says: "is being demoted, and its archive " + describeLag(a), More: "It rejects writes, and has not written its final archive file yet."})
 	case a.Follows() && a.Demoted && a.Trouble == "":
-		r.add(Finding{Kind: NoPrimary, Bad: true, About: "No cluster", Says: "accepts writes: the primary was demoted",
+		r.add(Finding{About: "No cluster", Says: "accepts writes: the primary was demoted",
 			More: "Run millrace cluster promote on the cluster that should become the primary."})
-	case a.Follows() && a.Trouble != "":
-		r.add(Finding{Kind: StandbyLate, About: "This standby", Says: behind, More: "It is not following the archive."})
-	case a.Follows() && age >= standbyLate:
-		r.add(Finding{Kind: StandbyLate, About: "This standby", Says: behind, More: "Check that the primary is still writing the archive."})
-	case !a.Follows() && age >= archiveLate:
-		r.add(Finding{Kind: ArchiveLate, About: "The archive", Says: behind, More: "Writes that are not archived yet would be lost if this cluster were lost."})
-	case !a.Follows() && a.Trouble != "" && a.File == 0:
-		r.add(Finding{Kind: ArchiveLate, About: "The archive", Says: "cannot start: " + a.Trouble})
 	}
-	if !a.Loss.IsZero() && (r.At.Sub(a.Loss) < gapWarningFor || a.Lacks) {
+}
+
+func (r *Report) checkStandbyLag() {
+	switch a := r.Archive(); {
+	case a.Follows() && a.Trouble != "":
+		r.add(Finding{About: "This standby", Says: describeLag(a), More: "It is not following the archive."})
+	case a.Follows() && !a.Demoted && seconds(a.Behind) >= standbyLate:
+		r.add(Finding{About: "This standby", Says: describeLag(a), More: "Check that the primary is still writing the archive."})
+	}
+}
+
+func (r *Report) checkArchiveLag() {
+	switch a := r.Archive(); {
+	case a.Role == "leads" && seconds(a.Behind) >= archiveLate:
+		r.add(Finding{About: "The archive", Says: describeLag(a), More: "Writes that are not archived yet would be lost if this cluster were lost."})
+	case a.Role == "leads" && a.Trouble != "" && a.File == 0:
+		r.add(Finding{About: "The archive", Says: "cannot start: " + a.Trouble})
+	}
+}
+
+// stillAffects reports whether damage to the archive at some time is recent, or not yet covered by a backup.
+func (r *Report) stillAffects(a stats.ArchiveStatus, at time.Time) bool {
+	return a.Role != "replaced" && !at.IsZero() && (r.At.Sub(at) < gapWarningFor || a.Lacks)
+}
+
+func (r *Report) checkArchiveLoss() {
+	if a := r.Archive(); r.stillAffects(a, a.Loss) {
 		more := "The latest state can still be restored."
 		if a.Lacks {
 			more = "The latest state cannot be restored until the next backup, which starts immediately."
 		}
-		r.add(Finding{Kind: BackupsLost, Bad: a.Lacks, About: "The archive", Says: "lost files " + display.Age(r.At.Sub(a.Loss)) + " ago: " + a.Lost,
+		r.add(Finding{Bad: a.Lacks, About: "The archive", Says: "lost files " + display.Age(r.At.Sub(a.Loss)) + " ago: " + a.Lost,
 			More: more + " Find out what deletes the files, such as a bucket lifecycle rule."})
 	}
-	if !a.Gap.IsZero() && (r.At.Sub(a.Gap) < gapWarningFor || a.Lacks) {
+}
+
+func (r *Report) checkArchiveGap() {
+	if a := r.Archive(); r.stillAffects(a, a.Gap) {
 		r.add(Finding{
-			Kind: ArchiveGap, About: "The archive", Says: "has a gap from " + display.Age(r.At.Sub(a.Gap)) + " ago",
+			About: "The archive", Says: "has a gap from " + display.Age(r.At.Sub(a.Gap)) + " ago",
 			More: "Point-in-time recovery is not possible between the last file before the gap and the next backup.",
 		})
 	}

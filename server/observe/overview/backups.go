@@ -26,7 +26,7 @@ func (r *Report) Backups() (all stats.BackupStatus) {
 func (r *Report) checkBackups() {
 	b := r.Backups()
 	if age := r.At.Sub(b.Last); b.Every > 0 && age > 2*seconds(b.Every) {
-		r.add(Finding{Kind: BackupLate, About: "No backup", Says: "has completed for " + display.Age(age) + " (the interval is " + display.Age(seconds(b.Every)) + ")",
+		r.add(Finding{About: "No backup", Says: "has completed for " + display.Age(age) + " (the interval is " + display.Age(seconds(b.Every)) + ")",
 			More: "See the node logs for the cause."})
 	}
 }

@@ -16,16 +16,11 @@ func (r *Report) localTime(n *Node, t time.Time) time.Time {
 	return t.Add(r.At.Sub(n.Clocks.Now).Round(time.Second))
 }
 
-func (r *Report) checkClocks() {
+func (r *Report) checkPartitionClocks() {
 	var worst time.Duration
 	for i := range r.Nodes {
-		n := &r.Nodes[i]
-		if offset := seconds(n.Clocks.Partition); offset.Abs() > worst.Abs() {
+		if offset := seconds(r.Nodes[i].Clocks.Partition); offset.Abs() > worst.Abs() {
 			worst = offset
-		}
-		if offset := seconds(n.Clocks.System); offset.Abs() > stats.ClockTolerance {
-			r.add(Finding{Kind: SystemClock, About: r.about(n), Says: "has a system clock that is " + display.Offset(offset) + " other nodes",
-				More: "Check its time synchronization."})
 		}
 	}
 	if worst.Abs() <= stats.ClockTolerance {
@@ -35,7 +30,7 @@ func (r *Report) checkClocks() {
 	if worst < 0 {
 		effect = "late"
 	}
-	r.add(Finding{Kind: ClockOffset, Bad: true, About: "A partition's clock", Says: "is " + display.Offset(worst) + " the system time",
+	r.add(Finding{About: "A partition's clock", Says: "is " + display.Offset(worst) + " the system time",
 		More: "Absolute deadlines and schedules take effect " + effect + ". If the system time is correct, run millrace cluster sync-clock."})
 }
 
@@ -59,6 +54,6 @@ func (r *Report) checkFutureIDs() {
 	if len(list) > maxFutureNames {
 		list = append(list[:maxFutureNames], "others")
 	}
-	r.add(Finding{Kind: FutureIDs, About: "Entry IDs", Says: "are in the future in " + display.And(list),
+	r.add(Finding{About: "Entry IDs", Says: "are in the future in " + display.And(list),
 		More: "They reach " + Timestamp(time.UnixMilli(last)) + ". MAXAGE and EXPIRE count from the ID, so they keep these entries longer."})
 }

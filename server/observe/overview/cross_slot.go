@@ -34,6 +34,6 @@ func (r *Report) checkCrossSlot() {
 	if newest.Keys != "" {
 		cause = "The keys " + newest.Keys + " are in different partitions. "
 	}
-	r.add(Finding{Kind: CrossSlot, About: "A client", More: cause + newest.Remedy,
+	r.add(Finding{About: "A client", More: cause + newest.Remedy,
 		Says: fmt.Sprintf("recently got CROSSSLOT for %s in database %d", newest.Command, newest.Database)})
 }

@@ -38,7 +38,7 @@ func (r *Report) checkDeadLetters() {
 				has = "has at least "
 			}
 			r.add(Finding{
-				Kind: DeadLetters, About: l.Stream.Short(), Database: l.Database, Stream: l.Stream,
+				About: l.Stream.Short(), Database: l.Database, Stream: l.Stream,
 				Says: has + display.Count(int(l.Length), "dead letter", "dead letters") + ", the latest at " + display.Clock(last, r.At),
 				More: "Fix the cause, then redrive them.",
 			})

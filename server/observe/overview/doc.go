@@ -4,10 +4,11 @@
 //
 // Invariants:
 //
-//  1. The summary and the findings are derived only from the report's metrics (Evaluate).
+//  1. The summary and the findings are derived only from the report's metrics (Evaluate),
+//     by the table in checks.go.
 //  2. Names are arbitrary bytes chosen by clients. The JSON encoding preserves them
 //     exactly, even if they are not valid UTF-8.
 //
-// The package does no I/O and reads no clock. Imported by server, server/web/console,
+// The package does no I/O and reads no clock. Imported by collector, server, server/web/console,
 // redisimport and cmd/millrace. Imports display, stats and fitness.
 package overview

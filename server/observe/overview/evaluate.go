@@ -9,10 +9,14 @@ import (
 // Evaluate derives the summary sentence, the findings and the notes from the report's metrics.
 func (r *Report) Evaluate() {
 	r.Findings = []Finding{}
-	for _, check := range []func(){r.checkLeaders, r.checkWrites, r.checkNodes, r.checkFaults, r.checkClocks, r.checkFutureIDs, r.checkPartitions, r.checkSettings, r.checkBackups, r.checkArchive, r.checkTopics, r.checkGroups, r.checkGroupWarnings, r.checkCrossSlot, r.checkImport, r.checkDeadLetters} {
-		check()
+	for _, c := range checks {
+		first := len(r.Findings)
+		c.run(r)
+		for i := first; i < len(r.Findings); i++ {
+			f := &r.Findings[i]
+			f.Kind, f.Bad = c.kind, f.Bad || c.traits&bad != 0
+		}
 	}
-	sortFindings(r.Findings)
 	r.Notes = r.notes()
 	r.Sentence = r.sentence()
 	if r.Archive().Follows() && !r.healthy() && r.Findings[0].Kind != StandbyLate {
@@ -20,9 +24,9 @@ func (r *Report) Evaluate() {
 	}
 }
 
-// healthy reports whether there is no finding, apart from slow links and future IDs, which can be permanent.
+// healthy reports whether all findings are tolerated.
 func (r *Report) healthy() bool {
-	return len(r.findingsOf(LinkSlow))+len(r.findingsOf(FutureIDs)) == len(r.Findings)
+	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Kind.is(tolerated) })
 }
 
 // sentence returns the summary: the first finding, plus a mention of late groups if that finding is about something else.

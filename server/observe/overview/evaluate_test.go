@@ -101,7 +101,7 @@ func since(r *overview.Report, minutes ...int) {
 func TestFindings(t *testing.T) {
 	type shop = *overview.Report
 	none := func(shop) {}
-	tested := map[overview.Kind]bool{overview.FutureIDs: true, overview.LinkSlow: true} // see TestFutureIDsAreNamedButHealthy, TestSlowLinksAndProbationAreHealthy
+	tested := map[overview.Kind]bool{"future-ids": true, "link-slow": true} // see TestFutureIDsAreNamedButHealthy, TestSlowLinksAndProbationAreHealthy
 	for _, row := range []struct {
 		kind   overview.Kind
 		says   string
@@ -133,20 +133,20 @@ func TestFindings(t *testing.T) {
 			refuse(r, overview.Facts{NoLeader: []int{0, 1}}, 0)
 			since(r, 3)
 		}, none},
-		{overview.CertEnded, "Node b:1 has an expired TLS certificate.", func(r shop) { r.Nodes[1].CertEnds = noon }, func(r shop) { r.Nodes[1].CertEnds = noon.Add(time.Hour) }},
+		{"certificate-ended", "Node b:1 has an expired TLS certificate.", func(r shop) { r.Nodes[1].CertEnds = noon }, func(r shop) { r.Nodes[1].CertEnds = noon.Add(time.Hour) }},
 		{overview.Down, "Node b:1 has been down since 11:55. Start it, or remove it if it is permanently lost.", func(r shop) { down(r, 1) }, func(r shop) { r.Nodes[1].State = "joining" }},
 		{overview.Down, "Node b:1 is down. Start it", func(r shop) { down(r, 1); r.Nodes[1].Since = time.Time{} }, func(r shop) { down(r, 1) }},
 		{overview.Down, "Node b:1 has been down since 11:55. Start it.\n", func(r shop) { down(r, 1); down(r, 2) }, func(r shop) { down(r, 1) }},
-		{overview.Differs, "Node b:1 has 2 replicas that diverged from the other replicas.", func(r shop) { r.Nodes[1].Differing = 2 }, none},
-		{overview.DiskLow, "Node b:1 has 40 GB of free disk space, not enough for the next snapshot.", func(r shop) { r.Nodes[1].DiskLow, r.Nodes[1].DiskFree = true, 40e9 }, func(r shop) { r.Nodes[1].DiskFree = 40e9 }},
-		{overview.DiskLow, "Node b:1 has 0 bytes of free disk space", func(r shop) { r.Nodes[1].DiskLow = true }, func(r shop) { r.Nodes[1].DiskLow = true; refuse(r, overview.Facts{DiskFull: true}, 1) }},
-		{overview.DiskLow, "writes will be rejected in 9 hours.", func(r shop) { r.Nodes[1].DiskLow = true; fills(r, 1) }, func(r shop) { fills(r, 1) }},
-		{overview.DiskFills, "Node b:1 will run out of disk space in 9 hours at the current rate. Free space: 52 GB.", func(r shop) { fills(r, 1) }, func(r shop) { fills(r, 1); refuse(r, overview.Facts{DiskFull: true}, 1) }},
-		{overview.ColdDamaged, "Node b:1 has corrupt or missing pack files", func(r shop) { r.Nodes[1].ColdEntries.Damaged = 1 }, none},
-		{overview.ColdBehind, "Node b:1 is receiving entries faster than", func(r shop) { r.Nodes[1].ColdEntries.Behind = 10 }, func(r shop) { r.Nodes[1].ColdEntries.Behind = 9 }},
-		{overview.Unsaved, "Node b:1 failed to write its last snapshot.", func(r shop) { r.Nodes[1].SaveFailed = true }, none},
-		{overview.MemoryLow, "Node b:1 is using 15 GB of its 16 GB memory limit.", func(r shop) { r.Nodes[1].MemoryLow, r.Nodes[1].Memory, r.Nodes[1].MaxMemory = true, 15e9, 16e9 }, func(r shop) { r.Nodes[1].Memory, r.Nodes[1].MaxMemory = 14e9, 16e9 }},
-		{overview.MemoryLow, "memory limit", func(r shop) { r.Nodes[1].MemoryLow = true }, func(r shop) { r.Nodes[1].MemoryLow = true; refuse(r, overview.Facts{NoMemory: true}, 1) }},
+		{"replicas-differ", "Node b:1 has 2 replicas that diverged from the other replicas.", func(r shop) { r.Nodes[1].Differing = 2 }, none},
+		{"disk-low", "Node b:1 has 40 GB of free disk space, not enough for the next snapshot.", func(r shop) { r.Nodes[1].DiskLow, r.Nodes[1].DiskFree = true, 40e9 }, func(r shop) { r.Nodes[1].DiskFree = 40e9 }},
+		{"disk-low", "Node b:1 has 0 bytes of free disk space", func(r shop) { r.Nodes[1].DiskLow = true }, func(r shop) { r.Nodes[1].DiskLow = true; refuse(r, overview.Facts{DiskFull: true}, 1) }},
+		{"disk-low", "writes will be rejected in 9 hours.", func(r shop) { r.Nodes[1].DiskLow = true; fills(r, 1) }, func(r shop) { fills(r, 1) }},
+		{"disk-fills", "Node b:1 will run out of disk space in 9 hours at the current rate. Free space: 52 GB.", func(r shop) { fills(r, 1) }, func(r shop) { fills(r, 1); refuse(r, overview.Facts{DiskFull: true}, 1) }},
+		{"old-entries-damaged", "Node b:1 has corrupt or missing pack files", func(r shop) { r.Nodes[1].ColdEntries.Damaged = 1 }, none},
+		{"old-entries-behind", "Node b:1 is receiving entries faster than", func(r shop) { r.Nodes[1].ColdEntries.Behind = 10 }, func(r shop) { r.Nodes[1].ColdEntries.Behind = 9 }},
+		{"snapshot-failed", "Node b:1 failed to write its last snapshot.", func(r shop) { r.Nodes[1].SaveFailed = true }, none},
+		{"memory-low", "Node b:1 is using 15 GB of its 16 GB memory limit.", func(r shop) { r.Nodes[1].MemoryLow, r.Nodes[1].Memory, r.Nodes[1].MaxMemory = true, 15e9, 16e9 }, func(r shop) { r.Nodes[1].Memory, r.Nodes[1].MaxMemory = 14e9, 16e9 }},
+		{"memory-low", "memory limit", func(r shop) { r.Nodes[1].MemoryLow = true }, func(r shop) { r.Nodes[1].MemoryLow = true; refuse(r, overview.Facts{NoMemory: true}, 1) }},
 
 		{overview.Late, "payments / ledger is 8 minutes behind (lag: 18,240 entries). ", func(r shop) { late(r) }, func(r shop) { late(r).Late = false }},
 		{overview.Late, "entries). 224 entries are pending, the oldest for 19 minutes. ", func(r shop) { late(r).Pending = 224; late(r).Stuck = 1140 }, func(r shop) { late(r) }},
@@ -160,51 +160,51 @@ func TestFindings(t *testing.T) {
 		{overview.Late, "Consumers ann and bob have been idle since 11:53, and hold 201 pending entries", func(r shop) { late(r); idleConsumer(r, 0, 19, 200); idleConsumer(r, 1, 7, 1) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
 		{overview.Late, "will receive. No other consumer is reading.", func(r shop) { late(r); idleConsumer(r, 0, 19, 200); idleConsumer(r, 1, 7, 0) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
 		{overview.Late, "ann has been idle since 11:41. Its pending entries will be redelivered", func(r shop) { late(r).Settings = []display.Text{"ACKWAIT", "30000"}; idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
-		{overview.Fails, "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
-		{overview.TimesOut, "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
-		{overview.ZeroLimit, "s deletes every entry, because it has MAXBYTES 0 and MAXAGE 0 without ACKED", func(r shop) {
+		{"entry-fails", "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
+		{"jobs-time-out", "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
+		{"retention-zero", "s deletes every entry, because it has MAXBYTES 0 and MAXAGE 0 without ACKED", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", ZeroLimits: "MAXBYTES MAXAGE"}}
 		}, none},
-		{overview.Parked, "s / g has 2 parked jobs. Set DEADLETTER", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
-		{overview.LevelLow, "Upgrade the remaining nodes, then run", func(r shop) {
+		{"jobs-parked", "s / g has 2 parked jobs. Set DEADLETTER", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
+		{"queue-level-too-low", "Upgrade the remaining nodes, then run", func(r shop) {
 			r.GroupWarnings, r.Nodes[2].Version = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}}, "1"
 		}, none},
-		{overview.LevelLow, "This affects s / g. Run millrace cluster upgrade", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}} }, none},
+		{"queue-level-too-low", "This affects s / g. Run millrace cluster upgrade", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}} }, none},
 		{overview.Importing, "The import from old is in sync. You can cut over now.", func(r shop) { addImport(r, overview.Following, 0) }, func(r shop) { addImport(r, overview.Following, 0).Silent = true }},
 		{overview.Importing, "The import from old completed at 11:01.", func(r shop) { addImport(r, overview.Moved, 59) }, func(r shop) { addImport(r, overview.Moved, 59); r.At = noon.Add(time.Minute) }},
 		{overview.DeadLetters, "dead has 17 dead letters, the latest at 11:00. Fix the cause, then redrive them.", func(r shop) { deadLetters(r, time.Hour) }, func(r shop) { deadLetters(r, 25*time.Hour) }},
-		{overview.BackupLate, "No backup has completed for 13 hours (the interval is 6 hours).", func(r shop) { r.Nodes[0].Backups = backups(13 * time.Hour) }, func(r shop) { r.Nodes[0].Backups, r.Nodes[1].Backups = backups(13*time.Hour), backups(11*time.Hour) }},
-		{overview.ArchiveLate, "The archive is 40 seconds behind: SlowDown.", func(r shop) { archive(r, "leads", 40, 50, 60).Trouble = "SlowDown" }, func(r shop) { archive(r, "leads", 40, 3, 60).Trouble = "SlowDown" }},
-		{overview.ArchiveLate, "The archive cannot start: no bucket.", func(r shop) { a := archive(r, "leads", 1); a.File, a.Trouble = 0, "no bucket" }, func(r shop) { archive(r, "leads", 1).Trouble = "no bucket" }},
-		{overview.ArchiveGap, "The archive has a gap from 5 minutes ago.", func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-5 * time.Minute) }, func(r shop) { archive(r, "leads", 1) }},
-		{overview.ArchiveGap, "The archive has a gap from 3 hours ago.", func(r shop) { a := archive(r, "leads", 1); a.Gap, a.Lacks = noon.Add(-3*time.Hour), true }, func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-3 * time.Hour) }},
-		{overview.BackupsLost, "The archive lost files 5 minutes ago: a pack is missing.", func(r shop) { loss(r, 5*time.Minute) }, func(r shop) { loss(r, 3*time.Hour) }},
-		{overview.Stalled, "Partition 1 cannot finish its split or merge: it waits.", func(r shop) { r.Leaders[1].Gives = &overview.SlotMigration{Waits: "it waits", Stalled: true} }, func(r shop) { r.Leaders[1].Gives = &overview.SlotMigration{Waits: "it waits"} }},
-		{overview.Stalled, "Partition 1 cannot move its replicas: no space.", func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{Waits: "no space"} }, func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{} }},
+		{"backup-late", "No backup has completed for 13 hours (the interval is 6 hours).", func(r shop) { r.Nodes[0].Backups = backups(13 * time.Hour) }, func(r shop) { r.Nodes[0].Backups, r.Nodes[1].Backups = backups(13*time.Hour), backups(11*time.Hour) }},
+		{"archive-late", "The archive is 40 seconds behind: SlowDown.", func(r shop) { archive(r, "leads", 40, 50, 60).Trouble = "SlowDown" }, func(r shop) { archive(r, "leads", 40, 3, 60).Trouble = "SlowDown" }},
+		{"archive-late", "The archive cannot start: no bucket.", func(r shop) { a := archive(r, "leads", 1); a.File, a.Trouble = 0, "no bucket" }, func(r shop) { archive(r, "leads", 1).Trouble = "no bucket" }},
+		{"archive-gap", "The archive has a gap from 5 minutes ago.", func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-5 * time.Minute) }, func(r shop) { archive(r, "leads", 1) }},
+		{"archive-gap", "The archive has a gap from 3 hours ago.", func(r shop) { a := archive(r, "leads", 1); a.Gap, a.Lacks = noon.Add(-3*time.Hour), true }, func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-3 * time.Hour) }},
+		{"backups-lost", "The archive lost files 5 minutes ago: a pack is missing.", func(r shop) { loss(r, 5*time.Minute) }, func(r shop) { loss(r, 3*time.Hour) }},
+		{"operation-stalled", "Partition 1 cannot finish its split or merge: it waits.", func(r shop) { r.Leaders[1].Gives = &overview.SlotMigration{Waits: "it waits", Stalled: true} }, func(r shop) { r.Leaders[1].Gives = &overview.SlotMigration{Waits: "it waits"} }},
+		{"operation-stalled", "Partition 1 cannot move its replicas: no space.", func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{Waits: "no space"} }, func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{} }},
 		{overview.StandbyLate, "This standby is 50 seconds behind.", func(r shop) { archive(r, "follows", 3, 50, 4) }, func(r shop) { archive(r, "leads", 3, 50, 4) }},
-		{overview.NoPrimary, "No cluster accepts writes: the primary was demoted.", func(r shop) { archive(r, "follows", 1).Demoted = true }, func(r shop) { archive(r, "follows", 1) }},
-		{overview.NoPrimary, "This cluster is being demoted", func(r shop) { archive(r, "demotes", 1) }, func(r shop) { archive(r, "leads", 1) }},
-		{overview.BackupLeft, "Node b:1 is responsible for backups, but has no backup-to setting.", func(r shop) { r.Nodes[1].Backups.Left = true }, func(r shop) { r.Nodes[1].Backups = backups(0) }},
-		{overview.CertEnds, "Node b:1 has a TLS certificate that expires on 23 December.", func(r shop) { r.Nodes[1].CertEnds = noon.Add(72 * time.Hour) }, func(r shop) { r.Nodes[1].CertEnds = noon.Add(720 * time.Hour) }},
+		{"no-side-leads", "No cluster accepts writes: the primary was demoted.", func(r shop) { archive(r, "follows", 1).Demoted = true }, func(r shop) { archive(r, "follows", 1) }},
+		{"no-side-leads", "This cluster is being demoted", func(r shop) { archive(r, "demotes", 1) }, func(r shop) { archive(r, "leads", 1) }},
+		{"backup-left", "Node b:1 is responsible for backups, but has no backup-to setting.", func(r shop) { r.Nodes[1].Backups.Left = true }, func(r shop) { r.Nodes[1].Backups = backups(0) }},
+		{"certificate-ends", "Node b:1 has a TLS certificate that expires on 23 December.", func(r shop) { r.Nodes[1].CertEnds = noon.Add(72 * time.Hour) }, func(r shop) { r.Nodes[1].CertEnds = noon.Add(720 * time.Hour) }},
 		{overview.CrossSlot, "A client recently got CROSSSLOT for MSET in database 2", func(r shop) {
 			r.Nodes[1].CrossSlot = overview.CrossSlotError{At: time.Unix(1, 0), Command: "MSET", Database: 2}
 		}, none},
-		{overview.OtherValue, `Node b:1 has group-may-lag set to "1s" (millrace.yaml), but the value "60s"`, func(r shop) {
+		{"setting-overruled", `Node b:1 has group-may-lag set to "1s" (millrace.yaml), but the value "60s"`, func(r shop) {
 			r.Nodes[1].Overruled = []overview.Overruled{{Setting: "group-may-lag", Value: "60s", InsteadOf: "1s", From: "millrace.yaml"}}
 		}, none},
-		{overview.ShardsDown, "clicks has 1 of 4 shards unavailable.", func(r shop) { r.Streams[1].Topic = &overview.Topic{InAll: 4, Missing: 1} }, func(r shop) { r.Streams[1].Topic = &overview.Topic{InAll: 4} }},
-		{overview.Busy, "Node b:1 has been running a command or script for 3", func(r shop) { r.Nodes[1].Running = 3 }, none},
-		{overview.DiskStalled, "Node b:1 has a stalled disk: a write has been waiting for 12 s.", diskFault("b", "stalled", 12), diskFault("b", "slow", 12)},
-		{overview.DiskSlow, "Node b:1 has a slow disk: a read or write takes 400 ms.", diskFault("b", "slow", 0.4), none},
-		{overview.LinkBroken, "The link between b:1 and c:1 is broken.", linkFault("broken", "b-c"), linkFault("broken", "b>c")},
-		{overview.LinkBroken, "The link from c:1 to b:1 is broken.", linkFault("broken", "c>b"), linkFault("broken", "b>c")},
-		{overview.LinkFlaps, "The link between b:1 and c:1 is flapping.", linkFault("flapping", "b-c"), none},
+		{"shards-unavailable", "clicks has 1 of 4 shards unavailable.", func(r shop) { r.Streams[1].Topic = &overview.Topic{InAll: 4, Missing: 1} }, func(r shop) { r.Streams[1].Topic = &overview.Topic{InAll: 4} }},
+		{"command-running", "Node b:1 has been running a command or script for 3", func(r shop) { r.Nodes[1].Running = 3 }, none},
+		{"disk-stalled", "Node b:1 has a stalled disk: a write has been waiting for 12 s.", diskFault("b", "stalled", 12), diskFault("b", "slow", 12)},
+		{"disk-slow", "Node b:1 has a slow disk: a read or write takes 400 ms.", diskFault("b", "slow", 0.4), none},
+		{"link-broken", "The link between b:1 and c:1 is broken.", linkFault("broken", "b-c"), linkFault("broken", "b>c")},
+		{"link-broken", "The link from c:1 to b:1 is broken.", linkFault("broken", "c>b"), linkFault("broken", "b>c")},
+		{"link-flapping", "The link between b:1 and c:1 is flapping.", linkFault("flapping", "b-c"), none},
 		{overview.Down, "Start it", func(r shop) { down(r, 1) }, linkFault("broken", "a-b")},
-		{overview.ClockOffset, "is 8 hours behind the system time.", func(r shop) { r.Nodes[1].Clocks.Partition = -28790 }, none},
-		{overview.ClockOffset, "run millrace cluster sync-clock.", func(r shop) { r.Nodes[1].Clocks.Partition = 6 }, func(r shop) { r.Nodes[1].Clocks.Partition = 4 }},
-		{overview.SystemClock, "Node b:1 has a system clock that is 10 minutes ahead of other nodes.", func(r shop) { r.Nodes[1].Clocks.System = 600 }, none},
-		{overview.Older, "Node b:1 runs version 1, but the queried node runs 2.", func(r shop) { r.Nodes[1].Version = "1" }, none},
-		{overview.NoStats, "Node b:1 has not reported its status.", func(r shop) { r.Nodes[1].Known = false }, func(r shop) { down(r, 1) }},
+		{"partition-clock-offset", "is 8 hours behind the system time.", func(r shop) { r.Nodes[1].Clocks.Partition = -28790 }, none},
+		{"partition-clock-offset", "run millrace cluster sync-clock.", func(r shop) { r.Nodes[1].Clocks.Partition = 6 }, func(r shop) { r.Nodes[1].Clocks.Partition = 4 }},
+		{"system-clock-offset", "Node b:1 has a system clock that is 10 minutes ahead of other nodes.", func(r shop) { r.Nodes[1].Clocks.System = 600 }, none},
+		{"older-version", "Node b:1 runs version 1, but the queried node runs 2.", func(r shop) { r.Nodes[1].Version = "1" }, none},
+		{"node-tells-nothing", "Node b:1 has not reported its status.", func(r shop) { r.Nodes[1].Known = false }, func(r shop) { down(r, 1) }},
 	} {
 		tested[row.kind] = true
 		r, beside := newShop(row.state), newShop(row.beside)
@@ -215,7 +215,7 @@ func TestFindings(t *testing.T) {
 			t.Errorf("%s: %q is also in %q", row.kind, row.says, text)
 		}
 	}
-	for _, kind := range overview.Kinds {
+	for _, kind := range overview.Kinds() {
 		if !tested[kind] {
 			t.Errorf("%s has no row", kind)
 		}
@@ -299,7 +299,7 @@ func TestOrderOfFindings(t *testing.T) {
 	for _, i := range r.Findings {
 		got = append(got, i.Kind)
 	}
-	if want := []overview.Kind{overview.Refuses, overview.Down, overview.DiskLow, overview.MemoryLow, overview.Late, overview.DeadLetters, overview.Older}; !slices.Equal(got, want) {
+	if want := []overview.Kind{overview.Refuses, overview.Down, "disk-low", "memory-low", overview.Late, overview.DeadLetters, "older-version"}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }

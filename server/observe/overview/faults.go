@@ -66,35 +66,33 @@ func (r *Report) HasBrokenLink(id string) bool {
 // isDead reports whether no other node has any connection with a node.
 func (r *Report) isDead(n *Node) bool { return n.State == "down" && !r.HasBrokenLink(n.ID) }
 
-func (r *Report) checkFaults() {
-	for i := range r.Nodes {
-		n := &r.Nodes[i]
-		latency := display.Short(n.DiskFault.Latency)
-		const remedy = "Check its volume, or replace the node."
-		switch n.DiskFault.Condition {
-		case fitness.Stalled:
-			r.add(Finding{Kind: DiskStalled, Bad: true, About: r.about(n), Says: "has a stalled disk: a write has been waiting for " + latency, More: remedy})
-		case fitness.Slow:
-			r.add(Finding{Kind: DiskSlow, About: r.about(n), Says: "has a slow disk: a read or write takes " + latency, More: remedy})
-		}
-	}
-	for _, l := range r.LinkFaults {
-		i := Finding{About: "The " + r.linkName(l), Says: "is " + string(l.Condition)}
-		switch l.Condition {
-		case fitness.Broken:
-			i.Kind, i.Bad = LinkBroken, true
-			i.More = "Both nodes are running. Check firewalls and routes to their cluster addresses."
-			if l.OneWay {
-				i.More = "The opposite direction works. Check firewalls and routes to the cluster address of " + r.Addr(l.To) + "."
+const diskRemedy = "Check its volume, or replace the node."
+
+// linksThatAre returns a check for the links in one of the conditions.
+func linksThatAre(conditions ...fitness.Condition) func(*Report) {
+	return func(r *Report) {
+		for _, l := range r.LinkFaults {
+			if slices.Contains(conditions, l.Condition) {
+				r.add(r.describeLink(l))
 			}
-		case fitness.Flapping:
-			i.Kind, i.More = LinkFlaps, "It is interrupted repeatedly. Check the network for packet loss."
-		default:
-			i.Kind, i.More = LinkSlow, "This is expected between regions; otherwise check the network."
-			i.Says += ": a round trip takes " + display.Short(l.RoundTrip)
 		}
-		r.add(i)
 	}
+}
+
+func (r *Report) describeLink(l LinkFault) Finding {
+	i := Finding{About: "The " + r.linkName(l), Says: "is " + string(l.Condition)}
+	switch {
+	case l.Condition == fitness.Broken && l.OneWay:
+		i.More = "The opposite direction works. Check firewalls and routes to the cluster address of " + r.Addr(l.To) + "."
+	case l.Condition == fitness.Broken:
+		i.More = "Both nodes are running. Check firewalls and routes to their cluster addresses."
+	case l.Condition == fitness.Flapping:
+		i.More = "It is interrupted repeatedly. Check the network for packet loss."
+	default:
+		i.Says += ": a round trip takes " + display.Short(l.RoundTrip)
+		i.More = "This is expected between regions; otherwise check the network."
+	}
+	return i
 }
 
 func (r *Report) linkName(l LinkFault) string {
@@ -106,9 +104,7 @@ func (r *Report) linkName(l LinkFault) string {
 
 // Faults returns the findings about what blocks or slows nodes that are running.
 func (r *Report) Faults() []Finding {
-	return slices.DeleteFunc(slices.Clone(r.Findings), func(i Finding) bool {
-		return !slices.Contains([]Kind{DiskStalled, DiskSlow, LinkBroken, LinkFlaps, LinkSlow, Busy}, i.Kind)
-	})
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(i Finding) bool { return !i.Kind.is(fault) })
 }
 
 // Obstacles returns a sentence for each node that leads nothing because of a current or recent fault.

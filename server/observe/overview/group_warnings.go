@@ -32,30 +32,26 @@ func OutdatedGroups(all []stats.GroupWarning) string {
 	return display.And(list)
 }
 
-func (r *Report) checkGroupWarnings() {
+func (r *Report) checkOutdatedGroups() {
 	if groups := OutdatedGroups(r.GroupWarnings); groups != "" {
 		next := "Run millrace cluster upgrade, also on a standalone node."
 		if slices.ContainsFunc(r.Nodes, r.runsOtherVersion) {
 			next = "Upgrade the remaining nodes, then run millrace cluster upgrade."
 		}
 		r.add(Finding{
-			Kind: LevelLow, About: "Work queues", Says: "can lose or reorder jobs below feature level 5",
+			About: "Work queues", Says: "can lose or reorder jobs below feature level 5",
 			More: "This affects " + groups + ". " + next + " It prevents a rollback.",
 		})
 	}
+}
+
+func (r *Report) checkZeroLimits() {
 	for _, w := range r.GroupWarnings {
 		if w.ZeroLimits != "" {
 			r.add(Finding{
-				Kind: ZeroLimit, Bad: true, About: w.Stream.Short(), Database: w.Database, Stream: w.Stream,
+				About: w.Stream.Short(), Database: w.Database, Stream: w.Stream,
 				Says: "deletes every entry, because it has " + strings.ReplaceAll(w.ZeroLimits, " ", " 0 and ") + " 0 without ACKED",
 				More: "Use XQ.ALTER to add ACKED, or to UNSET " + w.ZeroLimits + ".",
-			})
-		}
-		if w.Parked > 0 {
-			r.add(Finding{
-				Kind: Parked, About: groupName(w.Stream, w.Group), Database: w.Database, Stream: w.Stream, Group: w.Group,
-				Says: "has " + display.Count(w.Parked, "parked job", "parked jobs"),
-				More: "Set DEADLETTER to move jobs that failed with FATAL to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.",
 			})
 		}
 	}

@@ -11,41 +11,53 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 )
 
-func (r *Report) checkGroups() {
-	type member struct {
-		*Stream
-		*Group
-	}
-	var late, fail []member
+// streamGroup is a group with its stream.
+type streamGroup struct {
+	stream *Stream
+	*Group
+}
+
+func (r *Report) groupsWhere(matches func(*Group) bool) (all []streamGroup) {
 	for i := range r.Streams {
 		s := &r.Streams[i]
 		for j := range s.Groups {
-			g := &s.Groups[j]
-			if g.Late {
-				late = append(late, member{s, g})
-			}
-			if g.TimesOut && !g.Rules.Paused {
-				r.add(Finding{
-					Kind: TimesOut, About: s.Name.Short() + " / " + g.Name.Short(), Database: s.Database, Stream: s.Name, Group: g.Name,
-					Says: g.Timeouts(), More: TimeoutAdvice,
-				})
-			}
-			if g.Repeated != "" && !g.Rules.Paused {
-				fail = append(fail, member{s, g})
+			if matches(&s.Groups[j]) {
+				all = append(all, streamGroup{s, &s.Groups[j]})
 			}
 		}
 	}
-	slices.SortStableFunc(late, func(a, b member) int { return cmp.Compare(max(b.Behind, b.Stuck), max(a.Behind, a.Stuck)) })
-	for _, m := range late {
-		r.add(r.lateGroup(m.Stream, m.Group))
+	return all
+}
+
+// subjectOf returns f as a finding about the group.
+func (g streamGroup) subjectOf(f Finding) Finding {
+	f.About, f.Database, f.Stream, f.Group = groupName(g.stream.Name, g.Name), g.stream.Database, g.stream.Name, g.Name
+	return f
+}
+
+func (r *Report) checkLateGroups() {
+	late := r.groupsWhere(func(g *Group) bool { return g.Late })
+	slices.SortStableFunc(late, func(a, b streamGroup) int { return cmp.Compare(max(b.Behind, b.Stuck), max(a.Behind, a.Stuck)) })
+	for _, g := range late {
+		r.add(g.subjectOf(r.lateGroup(g.stream, g.Group)))
 	}
-	slices.SortStableFunc(fail, func(a, b member) int { return cmp.Compare(b.Times, a.Times) })
-	for _, m := range fail {
-		r.add(Finding{
-			Kind: Fails, About: m.Stream.Name.Short() + " / " + m.Group.Name.Short(), Database: m.Database, Stream: m.Stream.Name, Group: m.Group.Name, Entry: m.Repeated,
-			Says: fmt.Sprintf("has delivered entry %s %d times without an acknowledgment", m.Repeated, m.Times),
-			More: "Consumers may be failing on this entry. Inspect it, then acknowledge it to stop its redelivery.",
-		})
+}
+
+func (r *Report) checkTimeouts() {
+	for _, g := range r.groupsWhere(func(g *Group) bool { return g.TimesOut && !g.Rules.Paused }) {
+		r.add(g.subjectOf(Finding{Says: g.Timeouts(), More: TimeoutAdvice}))
+	}
+}
+
+func (r *Report) checkFailingEntries() {
+	failing := r.groupsWhere(func(g *Group) bool { return g.Repeated != "" && !g.Rules.Paused })
+	slices.SortStableFunc(failing, func(a, b streamGroup) int { return cmp.Compare(b.Times, a.Times) })
+	for _, g := range failing {
+		r.add(g.subjectOf(Finding{
+			Entry: g.Repeated,
+			Says:  fmt.Sprintf("has delivered entry %s %d times without an acknowledgment", g.Repeated, g.Times),
+			More:  "Consumers may be failing on this entry. Inspect it, then acknowledge it to stop its redelivery.",
+		}))
 	}
 }
 
@@ -73,7 +85,7 @@ func (r *Report) Group(database int, stream, group display.Text) *Group {
 }
 
 func (r *Report) lateGroup(s *Stream, g *Group) Finding {
-	i := Finding{Kind: Late, Bad: true, About: s.Name.Short() + " / " + g.Name.Short(), Database: s.Database, Stream: s.Name, Group: g.Name, Says: g.Why()}
+	i := Finding{Says: g.Why()}
 	_, i.Silent, i.Held = g.Silence(r.At)
 	if g.Lag > 0 {
 		i.Says += " (lag: " + s.Total(display.Count(int(g.Lag), "entry", "entries")) + ")"

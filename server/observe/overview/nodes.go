@@ -29,7 +29,7 @@ func (r *Report) checkLeaders() {
 			wait = append(wait, &r.Nodes[i])
 		}
 	}
-	i := Finding{Kind: Leaderless, Bad: true, More: "A quorum (a majority of the nodes) must be up."}
+	i := Finding{More: "A quorum (a majority of the nodes) must be up."}
 	if voters := r.lostVoters(); voters != "" {
 		i.More = voters
 	}
@@ -88,7 +88,7 @@ func (r *Report) checkWrites() {
 		on[w] = append(on[w], n)
 	}
 	for _, w := range reasons {
-		i := Finding{Kind: Refuses, Bad: w.Alarms(), About: "Clients", Says: "cannot write on " + addrs(on[w]) + r.since(on[w]) + ": " + w.Why, More: w.Do + "."}
+		i := Finding{Bad: w.Alarms(), About: "Clients", Says: "cannot write on " + addrs(on[w]) + r.since(on[w]) + ": " + w.Why, More: w.Do + "."}
 		switch {
 		case w.State == WritesFewDisks && full:
 			continue // omit this warning: the full disks that cause it have their own
@@ -132,64 +132,27 @@ const certificateWarning = 14 * 24 * time.Hour
 // maxPacksBehind is how many seconds cold entries may wait to be written before they cause a warning.
 const maxPacksBehind = 10
 
-// runsOtherVersion reports whether a node's version is known, and differs from the queried node's.
+// runsOtherVersion reports whether a node's version is known, and differs from the queried node's, which
+// counts as the newest.
 func (r *Report) runsOtherVersion(n Node) bool {
 	return n.Version != "" && n.Version != r.Nodes[0].Version
 }
 
-// checkNodes reports problems of individual nodes. It treats the queried node's version as the newest, and any other version as not
-// yet upgraded.
-func (r *Report) checkNodes() {
-	start := "Start it, or remove it if it is permanently lost."
+func (r *Report) checkDown(n *Node) (f Finding) {
+	if !r.isDead(n) {
+		return f
+	}
+	f.Says, f.More = "is down", "Start it, or remove it if it is permanently lost."
+	if !n.Since.IsZero() {
+		f.Says = "has been down since " + display.Clock(n.Since, r.At)
+	}
+	if n.Leaving {
+		f.Says += ", and its removal is not finished"
+	}
 	if r.writeObstacle() != "" {
-		start = "Start it." // removing a node needs a quorum
+		f.More = "Start it." // removing a node needs a quorum
 	}
-	for i := range r.Nodes {
-		n := &r.Nodes[i]
-		ends := n.CertEnds.Sub(r.At)
-		down := "is down"
-		if !n.Since.IsZero() {
-			down = "has been down since " + display.Clock(n.Since, r.At)
-		}
-		if n.Leaving {
-			down += ", and its removal is not finished"
-		}
-		for _, check := range []struct {
-			is   bool
-			item Finding
-		}{
-			{r.isDead(n), Finding{Kind: Down, Bad: true, Says: down, More: start}},
-			{n.Running > 0 && !n.Writes.Refused(), Finding{Kind: Busy, Says: "has been running a command or script for " + display.Short(n.Running),
-				More: "Other commands on its partition wait. SLOWLOG GET lists it when it has finished."}},
-			{n.Differing > 0, Finding{Kind: Differs, Bad: true, Says: "has " + display.Count(n.Differing, "replica", "replicas") + " that diverged from the other replicas",
-				More: "The node repairs them automatically. Keep its log and report this as a bug."}},
-			{n.DiskLow && !n.Refuses, Finding{Kind: DiskLow, Says: "has " + display.Bytes(n.DiskFree) + " of free disk space, not enough for " + n.needsDiskFor(),
-				More: "Free up space, or writes will be rejected" + n.fullIn(r.At) + "."}},
-			{n.fills() && !n.DiskLow && !n.Refuses, Finding{Kind: DiskFills, Says: "will run out of disk space" + n.fullIn(r.At) + " at the current rate",
-				More: "Free space: " + display.Bytes(n.DiskFree) + ". Free up more, or writes will be rejected when the disk is full."}},
-			{n.MemoryLow && n.Writes.State != WritesNoMemory, Finding{Kind: MemoryLow, Says: "is using " + display.Bytes(n.Memory) + " of its " + display.Bytes(n.MaxMemory) + " memory limit",
-				More: "Trim streams or raise maxmemory."}},
-			{n.ColdEntries.Damaged > 0, Finding{Kind: ColdDamaged, Bad: true, Says: "has corrupt or missing pack files (cold entries)",
-				More: "Its log lists them. They are repaired automatically if another node has a copy; if this warning persists, stop the node and run millrace check."}},
-			{n.ColdEntries.Behind >= maxPacksBehind, Finding{Kind: ColdBehind, Says: "is receiving entries faster than it can move cold entries to disk",
-				More: "Writes will be rejected when memory is full. Check its log and the disk's throughput."}},
-			{n.SaveFailed, Finding{Kind: Unsaved, Says: "failed to write its last snapshot",
-				More: "The write-ahead log keeps growing, and a restart will take longer. See the node's log for the cause."}},
-			{n.Backups.Left, Finding{Kind: BackupLeft, Says: "is responsible for backups, but has no backup-to setting",
-				More: "Another node takes them, with a delay. Use CONFIG SET to set backup-to on all nodes."}},
-			{!n.CertEnds.IsZero() && ends <= 0, Finding{Kind: CertEnded, Bad: true, Says: "has an expired TLS certificate",
-				More: "Clients that verify it cannot connect. Replace the certificate file; no restart is needed."}},
-			{!n.CertEnds.IsZero() && ends > 0 && ends < certificateWarning, Finding{Kind: CertEnds, Says: "has a TLS certificate that expires on " + n.CertEnds.Format("2 January"),
-				More: "Replace the certificate file; no restart is needed."}},
-			{r.runsOtherVersion(*n), Finding{Kind: Older, Says: "runs version " + n.Version + ", but the queried node runs " + r.Nodes[0].Version}},
-			{n.State == "up" && !n.Known && !n.stalled(), Finding{Kind: NoStats, Says: "has not reported its status", More: "It is starting or overloaded."}},
-		} {
-			if check.is {
-				check.item.About = r.about(n)
-				r.add(check.item)
-			}
-		}
-	}
+	return f
 }
 
 // addrs lists the addresses of nodes.

@@ -30,7 +30,7 @@ func (r *Report) checkPartitions() {
 			l.Gives = &g
 			r.markTargets(l)
 			if g.Stalled {
-				r.add(Finding{Kind: Stalled, About: about, Says: "cannot finish its split or merge: " + g.Waits,
+				r.add(Finding{About: about, Says: "cannot finish its split or merge: " + g.Waits,
 					More: "The operation resumes automatically once this is fixed. To cancel it, run millrace cluster cancel."})
 			}
 		}
@@ -38,7 +38,7 @@ func (r *Report) checkPartitions() {
 			m := *l.Moves
 			m.Waits = r.withAddresses(m.Waits)
 			l.Moves = &m
-			r.add(Finding{Kind: Stalled, About: about, Says: "cannot move its replicas: " + m.Waits,
+			r.add(Finding{About: about, Says: "cannot move its replicas: " + m.Waits,
 				More: "Rebalancing resumes automatically once this is fixed. To choose other nodes, run millrace cluster place."})
 		}
 	}

@@ -14,7 +14,7 @@ func (r *Report) checkSettings() {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		for _, s := range n.Overruled {
-			r.add(Finding{Kind: OtherValue, About: r.about(n),
+			r.add(Finding{About: r.about(n),
 				Says: fmt.Sprintf("has %s set to %q (%s), but the value %q, stored by CONFIG SET or at an earlier start, overrides it", s.Setting, s.InsteadOf, s.From, s.Value),
 				More: "Update the node's configuration to match, or apply it with millrace config reset " + s.Setting + "."})
 		}

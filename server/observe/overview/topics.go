@@ -88,7 +88,7 @@ func (r *Report) checkTopics() {
 	for i := range r.Streams {
 		if s := &r.Streams[i]; s.Incomplete() != "" {
 			r.add(Finding{
-				Kind: ShardsDown, Bad: true, About: s.Name.Short(), Database: s.Database, Stream: s.Name, Says: "has " + s.Incomplete(),
+				About: s.Name.Short(), Database: s.Database, Stream: s.Name, Says: "has " + s.Incomplete(),
 				More: "Its totals cover only the other shards. Check that each partition has a leader.",
 			})
 		}

@@ -1,0 +1,176 @@
+package overview
+
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/cluster/fitness"
+)
+
+// check detects one kind of finding. run adds the findings, and Evaluate sets their kind.
+type check struct {
+	kind   Kind
+	traits trait
+	run    func(*Report)
+}
+
+type trait uint8
+
+const (
+	warning   trait = 0
+	bad       trait = 1 << iota // it always affects clients or data; see Finding.Bad
+	fault                       // it blocks or slows running nodes; see Report.Faults
+	tolerated                   // it can be permanent, so the report still counts as healthy
+)
+
+// checks lists all health checks in display order. Problems that can cause an outage rank above late groups.
+var checks = []check{
+	{Leaderless, bad, (*Report).checkLeaders},
+	{Refuses, warning, (*Report).checkWrites},
+	{"certificate-ended", bad, eachNode(func(r *Report, n *Node) Finding {
+		return when(!n.CertEnds.IsZero() && !n.CertEnds.After(r.At),
+			"has an expired TLS certificate",
+			"Clients that verify it cannot connect. Replace the certificate file; no restart is needed.")
+	})},
+	{Down, bad, eachNode((*Report).checkDown)},
+	{"disk-stalled", bad | fault, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.stalled(),
+			"has a stalled disk: a write has been waiting for "+display.Short(n.DiskFault.Latency),
+			diskRemedy)
+	})},
+	{"link-broken", bad | fault, linksThatAre(fitness.Broken)},
+	{"command-running", fault, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.Running > 0 && !n.Writes.Refused(),
+			"has been running a command or script for "+display.Short(n.Running),
+			"Other commands on its partition wait. SLOWLOG GET lists it when it has finished.")
+	})},
+	{"partition-clock-offset", bad, (*Report).checkPartitionClocks},
+	{"system-clock-offset", warning, eachNode(func(_ *Report, n *Node) Finding {
+		offset := seconds(n.Clocks.System)
+		return when(offset.Abs() > stats.ClockTolerance,
+			"has a system clock that is "+display.Offset(offset)+" other nodes",
+			"Check its time synchronization.")
+	})},
+	{"shards-unavailable", bad, (*Report).checkTopics},
+	{"replicas-differ", bad, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.Differing > 0,
+			"has "+display.Count(n.Differing, "replica", "replicas")+" that diverged from the other replicas",
+			"The node repairs them automatically. Keep its log and report this as a bug.")
+	})},
+	{"old-entries-damaged", bad, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.ColdEntries.Damaged > 0,
+			"has corrupt or missing pack files (cold entries)",
+			"Its log lists them. They are repaired automatically if another node has a copy; if this warning persists, stop the node and run millrace check.")
+	})},
+	{"retention-zero", bad, (*Report).checkZeroLimits},
+	{"disk-slow", fault, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.DiskFault.Condition == fitness.Slow,
+			"has a slow disk: a read or write takes "+display.Short(n.DiskFault.Latency),
+			diskRemedy)
+	})},
+	{"link-flapping", fault, linksThatAre(fitness.Flapping)},
+	{"disk-low", warning, eachNode(func(r *Report, n *Node) Finding {
+		return when(n.DiskLow && !n.Refuses,
+			"has "+display.Bytes(n.DiskFree)+" of free disk space, not enough for "+n.needsDiskFor(),
+			"Free up space, or writes will be rejected"+n.fullIn(r.At)+".")
+	})},
+	{"disk-fills", warning, eachNode(func(r *Report, n *Node) Finding {
+		return when(n.fills() && !n.DiskLow && !n.Refuses,
+			"will run out of disk space"+n.fullIn(r.At)+" at the current rate",
+			"Free space: "+display.Bytes(n.DiskFree)+". Free up more, or writes will be rejected when the disk is full.")
+	})},
+	{"snapshot-failed", warning, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.SaveFailed,
+			"failed to write its last snapshot",
+			"The write-ahead log keeps growing, and a restart will take longer. See the node's log for the cause.")
+	})},
+	{"memory-low", warning, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.MemoryLow && n.Writes.State != WritesNoMemory,
+			"is using "+display.Bytes(n.Memory)+" of its "+display.Bytes(n.MaxMemory)+" memory limit",
+			"Trim streams or raise maxmemory.")
+	})},
+	{"old-entries-behind", warning, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.ColdEntries.Behind >= maxPacksBehind,
+			"is receiving entries faster than it can move cold entries to disk",
+			"Writes will be rejected when memory is full. Check its log and the disk's throughput.")
+	})},
+	{"no-side-leads", bad, (*Report).checkPrimary},
+	{"backups-lost", warning, (*Report).checkArchiveLoss},
+	{"archive-late", warning, (*Report).checkArchiveLag},
+	{StandbyLate, warning, (*Report).checkStandbyLag},
+	{"queue-level-too-low", warning, (*Report).checkOutdatedGroups},
+	{"operation-stalled", warning, (*Report).checkPartitions},
+	{Late, bad, (*Report).checkLateGroups},
+	{"jobs-time-out", warning, (*Report).checkTimeouts},
+	{"entry-fails", warning, (*Report).checkFailingEntries},
+	{CrossSlot, warning, (*Report).checkCrossSlot},
+	{Importing, warning, (*Report).checkImport},
+	{DeadLetters, warning, (*Report).checkDeadLetters},
+	{"jobs-parked", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.Parked > 0,
+			"has "+display.Count(w.Parked, "parked job", "parked jobs"),
+			"Set DEADLETTER to move jobs that failed with FATAL to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.")
+	})},
+	{"archive-gap", warning, (*Report).checkArchiveGap},
+	{"backup-late", warning, (*Report).checkBackups},
+	{"backup-left", warning, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.Backups.Left,
+			"is responsible for backups, but has no backup-to setting",
+			"Another node takes them, with a delay. Use CONFIG SET to set backup-to on all nodes.")
+	})},
+	{"certificate-ends", warning, eachNode(func(r *Report, n *Node) Finding {
+		return when(n.CertEnds.After(r.At) && n.CertEnds.Sub(r.At) < certificateWarning,
+			"has a TLS certificate that expires on "+n.CertEnds.Format("2 January"),
+			"Replace the certificate file; no restart is needed.")
+	})},
+	{"setting-overruled", warning, (*Report).checkSettings},
+	{"older-version", warning, eachNode(func(r *Report, n *Node) Finding {
+		return when(r.runsOtherVersion(*n),
+			"runs version "+n.Version+", but the queried node runs "+r.Nodes[0].Version,
+			"")
+	})},
+	{"node-tells-nothing", warning, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.State == "up" && !n.Known && !n.stalled(),
+			"has not reported its status",
+			"It is starting or overloaded.")
+	})},
+	{"future-ids", tolerated, (*Report).checkFutureIDs},
+	{"link-slow", fault | tolerated, linksThatAre(fitness.Slow, unresponsive)},
+}
+
+func (k Kind) is(t trait) bool {
+	return slices.ContainsFunc(checks, func(c check) bool { return c.kind == k && c.traits&t != 0 })
+}
+
+// when returns a finding if the condition holds, and otherwise the zero value.
+func when(condition bool, says, more string) Finding {
+	if !condition {
+		return Finding{}
+	}
+	return Finding{Says: says, More: more}
+}
+
+// eachNode checks each node. A node that is down, or runs an older version, has zero values.
+func eachNode(test func(*Report, *Node) Finding) func(*Report) {
+	return func(r *Report) {
+		for i := range r.Nodes {
+			if f := test(r, &r.Nodes[i]); f.Says != "" {
+				f.About = r.about(&r.Nodes[i])
+				r.add(f)
+			}
+		}
+	}
+}
+
+// eachGroupWarning checks the groups that need an operator, even if their streams are not shown.
+func eachGroupWarning(test func(*stats.GroupWarning) Finding) func(*Report) {
+	return func(r *Report) {
+		for _, w := range r.GroupWarnings {
+			if f := test(&w); f.Says != "" {
+				f.About, f.Database, f.Stream, f.Group = groupName(w.Stream, w.Group), w.Database, w.Stream, w.Group
+				r.add(f)
+			}
+		}
+	}
+}
