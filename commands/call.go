@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -191,25 +192,15 @@ func (c *Call) StreamForWrite(name []byte) (*keyspace.Key, *keyspace.StreamValue
 	return k, s, nil
 }
 
-// Counts are the machine's statistics for INFO. They are not part of the replicated state, and reset on restart.
-type Counts struct {
-	Hits, Misses  uint64 // successful and failed key lookups by reads
-	Expired       uint64 // keys deleted because they expired
-	ExpiredFields uint64 // hash fields deleted because they expired
-	Redelivered   uint64 // entries delivered more than once
-	Added         uint64 // entries added to streams
-	Acknowledged  uint64 // entries acknowledged in any group
-}
-
 // counters backs the machine's Counts. Reads may update it concurrently.
 type counters struct {
 	hits, misses, expired, expiredFields, redelivered, added, acknowledged atomic.Uint64
 }
 
 // Counts returns the statistics since startup or the last reset.
-func (m *Machine) Counts() Counts {
+func (m *Machine) Counts() stats.Counts {
 	n := &m.counts
-	return Counts{
+	return stats.Counts{
 		Hits: n.hits.Load(), Misses: n.misses.Load(), Expired: n.expired.Load(), ExpiredFields: n.expiredFields.Load(), Redelivered: n.redelivered.Load(),
 		Added: n.added.Load(), Acknowledged: n.acknowledged.Load(),
 	}

@@ -174,7 +174,7 @@ type Cluster interface {
 	// Links returns the connections to other nodes, and Traffic counts the messages on
 	// them.
 	Links() []ClusterLink
-	Traffic() ClusterTraffic
+	Traffic() (sent, received, dropped uint64)
 	// CountKeysInSlot returns the number of keys in a slot, and KeysInSlot returns up to max of their names. Both read database 0 of
 	// the local replica, which may lag.
 	CountKeysInSlot(slot uint16) int
@@ -231,12 +231,6 @@ type ClusterLink struct {
 	Created  time.Time
 	// Buffered is the number of bytes waiting to be sent, and Buffer is the size of the send buffer.
 	Buffered, Buffer int
-}
-
-// ClusterTraffic counts messages between nodes since the start.
-type ClusterTraffic struct {
-	Sent, Received uint64
-	Dropped        uint64 // because a queue was full
 }
 
 // Redirects reports whether the node is in a cluster and redirects clients to the leaders.

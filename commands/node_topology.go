@@ -139,31 +139,12 @@ type ClusterPartition struct {
 	Term     uint64
 	Replicas []ClusterReplica
 	Bytes    int64
-	Gives    *ClusterMigration // outgoing slot migration, or nil
-	Nodes    []NodeID          // nodes that should hold a replica; nil means all nodes
-	Learners []NodeID          // nodes that should hold a replica without a vote
-	Pinned   bool              // an operator chose Nodes
-	Moves    *ClusterMove      // replica rebalancing in progress, or nil
-	Unsplit  string            // why an automatic split that is due has not started
-}
-
-// ClusterMove describes the rebalancing of replicas to other nodes.
-type ClusterMove struct {
-	From, To []string
-	Percent  int
-	Why      string
-	Waits    string // why the creation of a new replica is blocked; empty if no reason is known
-}
-
-// ClusterMigration describes a slot migration to another partition.
-type ClusterMigration struct {
-	To        int
-	Slots     string
-	Percent   int
-	Why       string
-	Waits     string
-	Cancelled bool
-	Stalled   bool // the migration has been blocked for several seconds
+	Gives    *stats.SlotMigration // outgoing slot migration, or nil
+	Nodes    []NodeID             // nodes that should hold a replica; nil means all nodes
+	Learners []NodeID             // nodes that should hold a replica without a vote
+	Pinned   bool                 // an operator chose Nodes
+	Moves    *stats.ReplicaMove   // replica rebalancing in progress, or nil
+	Unsplit  string               // why an automatic split that is due has not started
 }
 
 // Topology is an immutable snapshot of a node's view of the cluster. It is safe for concurrent use.

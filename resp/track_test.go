@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/clients/tracking"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 )
@@ -112,7 +113,7 @@ func TestTrackingEndsWithTheConnection(t *testing.T) {
 		}
 		f.simulateRead(f.router.held[0])
 		f.invalidate("k")
-		if got := f.server.Tracked().Stats(); got != (tracking.Stats{}) {
+		if got := f.server.Tracked().Stats(); got != (stats.Tracking{}) {
 			t.Errorf("census %+v", got)
 		}
 		f.router.held[0].To.Fill(replication.Ran, []byte("$3\r\nold\r\n"))

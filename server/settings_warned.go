@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -71,18 +72,12 @@ func warnLevel(n *Node) {
 // warnOutdatedGroups warns once if a group needs a higher feature level. Such a group may be created
 // at any time, so it checks until ctx ends.
 func warnOutdatedGroups(ctx context.Context, n *Node) {
-	tick := time.NewTicker(5 * time.Second)
-	defer tick.Stop()
-	for {
-		if groups := n.collector.Streams.OutdatedGroups(); groups != "" {
+	_ = syncx.Until(ctx, 5*time.Second, func() bool { // fails only when the node stops
+		groups := n.collector.Streams.OutdatedGroups()
+		if groups != "" {
 			n.logger.Warn("work queues can lose or reorder jobs below feature level 5: "+
 				"run millrace cluster upgrade, which prevents a rollback", "code", "queue-level-too-low", "groups", groups)
-			return
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
+		return groups != ""
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -22,7 +23,7 @@ func TestUpgradeFailsAtANodeOfAnOlderVersion(t *testing.T) {
 
 // Nodes of 0.3.0 report errors of several lines.
 func TestPartitionHasOneRow(t *testing.T) {
-	table := partitionTable([]overview.Leader{{Partition: 1, Gives: &overview.SlotMigration{Waits: "connection lost\ntimed out"}}})
+	table := partitionTable([]overview.Leader{{Partition: 1, Gives: &stats.SlotMigration{Waits: "connection lost\ntimed out"}}})
 	if strings.Count(table, "\n") != 2 || !strings.Contains(table, "connection lost timed out") {
 		t.Error(table)
 	}

@@ -95,9 +95,7 @@ func (c *Cluster) Links() (links []commands.ClusterLink) {
 }
 
 // Traffic implements commands.Cluster.
-func (c *Cluster) Traffic() commands.ClusterTraffic {
-	return commands.ClusterTraffic{Sent: 70, Received: 60, Dropped: 1}
-}
+func (c *Cluster) Traffic() (sent, received, dropped uint64) { return 70, 60, 1 }
 
 // CountKeysInSlot implements commands.Cluster.
 func (c *Cluster) CountKeysInSlot(slot uint16) int { return c.Machine.CountKeysInSlot(slot) }

@@ -65,27 +65,17 @@ func ClusterStats(cluster commands.Cluster) (f stats.Cluster) {
 	if cluster == nil {
 		return f
 	}
-	t, traffic := cluster.Topology(), cluster.Traffic()
+	t := cluster.Topology()
 	f.SlotsAssigned, f.SlotsServed = t.SlotCounts()
-	f.Members, f.Leaders = members(t), leaders(t)
 	f.Epoch, f.OwnEpoch = t.Epoch, epochOf(t, t.Self)
 	for i := range t.Nodes {
 		if n := &t.Nodes[i]; n.State != commands.NodeRemoved {
 			f.Nodes = append(f.Nodes, stats.Member{Node: n.ID.String(), Linked: n.State != commands.NodeDown})
 		}
 	}
-	f.Sent, f.Received, f.Dropped = traffic.Sent, traffic.Received, traffic.Dropped
+	f.Members, f.Leaders = len(f.Nodes), leaders(t)
+	f.Sent, f.Received, f.Dropped = cluster.Traffic()
 	return f
-}
-
-// members returns the number of nodes that belong to the cluster.
-func members(t *commands.Topology) (n int) {
-	for i := range t.Nodes {
-		if t.Nodes[i].State != commands.NodeRemoved {
-			n++
-		}
-	}
-	return n
 }
 
 // leaders returns the number of nodes that lead a partition.

@@ -136,8 +136,8 @@ func member() *stats.Node {
 			Count: 801, Last: started.Add(time.Hour), LastTook: 802 * time.Second, Failed: true, Running: true, Runs: 803 * time.Second,
 		},
 		Partitions: []stats.Partition{
-			{Applied: 9001, Unsaved: 9002, SnapshotBytes: 9003, QueuedBytes: 9004, Hits: 9005, Misses: 9006, Expired: 9007, Differing: 9008},
-			{Applied: 10, Unsaved: 20, SnapshotBytes: 30, QueuedBytes: 40, Hits: 50, Misses: 60, Expired: 70, Differing: 80},
+			{Applied: 9001, Unsaved: 9002, SnapshotBytes: 9003, QueuedBytes: 9004, Counts: stats.Counts{Hits: 9005, Misses: 9006, Expired: 9007}, Differing: 9008},
+			{Applied: 10, Unsaved: 20, SnapshotBytes: 30, QueuedBytes: 40, Counts: stats.Counts{Hits: 50, Misses: 60, Expired: 70}, Differing: 80},
 		},
 		Databases: []stats.Database{
 			{Number: 0, Keys: 5, Expiring: 1, AverageTTL: 1000}, {Number: 3, Keys: 7},

@@ -42,7 +42,7 @@ var millraceRemove = Command{
 		if err != nil {
 			return err
 		}
-		if members(t) == 1 {
+		if ClusterStats(cluster).Members == 1 {
 			return errors.New("ERR the last node of a cluster cannot be removed")
 		}
 		cluster.Remove(n.ID, whenDone(c))

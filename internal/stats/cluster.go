@@ -59,3 +59,23 @@ type LinkFault struct {
 	OneWay    bool   // From cannot connect to To, but To can connect to From
 	RoundTrip time.Duration
 }
+
+// ReplicaMove describes replicas that are being rebalanced to other nodes.
+type ReplicaMove struct {
+	From    []string `json:"from"`
+	To      []string `json:"to"`
+	Percent int      `json:"percent"`
+	Why     string   `json:"why"`
+	Waits   string   `json:"waits,omitempty"` // what blocks the creation of a new replica
+}
+
+// SlotMigration describes slots that are being migrated to another partition.
+type SlotMigration struct {
+	To        int    `json:"to"`
+	Slots     string `json:"slots"`
+	Percent   int    `json:"percent"` // percentage of the slots already migrated
+	Why       string `json:"why"`
+	Waits     string `json:"waits"` // what blocks the remaining slots; empty if nothing does
+	Cancelled bool   `json:"cancelled"`
+	Stalled   bool   `json:"stalled,omitempty"` // it has been blocked for several seconds
+}

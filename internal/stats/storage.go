@@ -91,18 +91,23 @@ type Partition struct {
 	SnapshotBytes  int64  // size of the newest snapshot
 	QueuedBytes    int64  // size of the requests waiting to be appended to the log
 
-	Hits, Misses  uint64 // keyspace hits and misses of reads
-	Expired       uint64 // expired keys
-	ExpiredFields uint64 // expired hash fields
-	Redelivered   uint64 // redelivered stream entries
-	Added         uint64 // entries added to streams
-	Acknowledged  uint64 // entries acknowledged by any group
+	Counts
 
 	Elections uint64    // leader elections observed by this node
 	Forwarded uint64    // requests that this node has forwarded to the leader
 	Replicas  []Replica // the replicas on other nodes, if this node is the leader
 
 	Differing int // replicas, on any node, whose state had diverged at the last comparison
+}
+
+// Counts are the counters of a partition's state machine. They are not part of the replicated state, and reset on restart.
+type Counts struct {
+	Hits, Misses  uint64 // successful and failed key lookups by reads
+	Expired       uint64 // keys deleted because they expired
+	ExpiredFields uint64 // hash fields deleted because they expired
+	Redelivered   uint64 // entries delivered more than once
+	Added         uint64 // entries added to streams
+	Acknowledged  uint64 // entries acknowledged in any group
 }
 
 // Scripts holds the maximum number of scripts and functions in any partition.

@@ -20,12 +20,11 @@ func (st *Stats) Partitions(t *commands.Topology) []stats.Partition {
 	all := make([]stats.Partition, len(here))
 	for i, pt := range here {
 		index, bytes := pt.snapshots.Newest()
-		applied, counts := pt.Applied(), pt.Machine.Counts()
+		applied := pt.Applied()
 		all[i] = stats.Partition{
 			Number: int(pt.ID), Slots: pt.Ownership().Len(), Bytes: pt.dataset.Load() + pt.packs.Sums().PackSize,
 			Applied: applied, Unsaved: applied - min(applied, index), SnapshotBytes: bytes, QueuedBytes: pt.Backlog(),
-			Hits: counts.Hits, Misses: counts.Misses, Expired: counts.Expired, ExpiredFields: counts.ExpiredFields, Redelivered: counts.Redelivered, Added: counts.Added, Acknowledged: counts.Acknowledged,
-			Differing: pt.Differing(), Elections: pt.Elections(), Forwarded: pt.Forwarded(),
+			Counts: pt.Machine.Counts(), Differing: pt.Differing(), Elections: pt.Elections(), Forwarded: pt.Forwarded(),
 		}
 		all[i].Leads = pt.Leads()
 		if all[i].Leads { // ask the replica, because the topology may still name this node as leader after it has stepped down

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Names returns the channels, patterns or shard channels that have subscribers and match a glob
@@ -37,19 +38,11 @@ func (r *Registry) Subscribers(k Kind, name []byte) int {
 	return 0
 }
 
-// Stats holds the number of subscribed clients, and the number of topics of each kind.
-type Stats struct {
-	Clients int
-	Topics  [kinds]int
-}
-
 // Stats returns the current counts.
-func (r *Registry) Stats() Stats {
+func (r *Registry) Stats() stats.PubSub {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	c := Stats{Clients: r.clients}
-	for k := range r.topics {
-		c.Topics[k] = len(r.topics[k])
+	return stats.PubSub{
+		Clients: r.clients, Channels: len(r.topics[Channel]), Patterns: len(r.topics[Pattern]), ShardChannels: len(r.topics[Shard]),
 	}
-	return c
 }

@@ -16,5 +16,5 @@
 //  5. The registry's lock is acquired before a receiver's lock. A function that runs under
 //     the registry's lock must not call the registry.
 //
-// Imported by commands, resp and server. Imports glob.
+// Imported by commands, resp and server. Imports glob and stats.
 package pubsub

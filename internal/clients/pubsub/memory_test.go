@@ -45,7 +45,7 @@ func TestMemoryPerSubscription(t *testing.T) {
 			for _, s := range subs {
 				r.Drop(s)
 			}
-			if r.Stats().Topics[pubsub.Channel] != 0 || r.Stats().Clients != 0 {
+			if r.Stats().Channels != 0 || r.Stats().Clients != 0 {
 				t.Error("subscriptions are left")
 			}
 			runtime.KeepAlive(names)

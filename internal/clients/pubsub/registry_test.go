@@ -179,8 +179,10 @@ func TestRegistryAgainstTwin(t *testing.T) {
 			"": func(t *rapid.T) {
 				for _, k := range []pubsub.Kind{pubsub.Channel, pubsub.Pattern, pubsub.Shard} {
 					names := w.names(k)
-					if got := r.Names(k, []byte("*")); !slices.Equal(got, names) || r.Stats().Topics[k] != len(names) {
-						t.Fatalf("kind %d: names %q, %d topics, want %q", k, got, r.Stats().Topics[k], names)
+					s := r.Stats()
+					topics := pubsub.Counts{pubsub.Channel: s.Channels, pubsub.Pattern: s.Patterns, pubsub.Shard: s.ShardChannels}
+					if got := r.Names(k, []byte("*")); !slices.Equal(got, names) || topics[k] != len(names) {
+						t.Fatalf("kind %d: names %q, %d topics, want %q", k, got, topics[k], names)
 					}
 					for _, name := range append(names, "nobody") {
 						if got, want := r.Subscribers(k, []byte(name)), w.subscribers(k, name); got != want {
@@ -288,7 +290,7 @@ func TestOrderUnderConcurrency(t *testing.T) {
 	if listener.bad || len(listener.last) != 4 {
 		t.Errorf("out of order: %v", listener.last)
 	}
-	if r.Stats().Clients != 1 || r.Stats().Topics[pubsub.Channel] != 0 || r.Stats().Topics[pubsub.Pattern] != 1 {
-		t.Errorf("left: %d clients, %d channels, %d patterns", r.Stats().Clients, r.Stats().Topics[pubsub.Channel], r.Stats().Topics[pubsub.Pattern])
+	if r.Stats().Clients != 1 || r.Stats().Channels != 0 || r.Stats().Patterns != 1 {
+		t.Errorf("left: %d clients, %d channels, %d patterns", r.Stats().Clients, r.Stats().Channels, r.Stats().Patterns)
 	}
 }

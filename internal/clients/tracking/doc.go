@@ -27,5 +27,5 @@
 // Second, the receiver must send an invalidation after the reply of every previously
 // recorded read (Reader.DidRead), even if that reply has not been sent yet.
 //
-// Imported by commands, resp and server. Imports no other Millrace package.
+// Imported by commands, resp and server. Imports only stats.
 package tracking

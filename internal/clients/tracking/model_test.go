@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/clients/tracking"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 var seed = flag.Uint64("seed", 1, "seed of the random test, 0 draws one")
@@ -59,13 +60,13 @@ func broadcast(prefixes, keys []string) (messages []string) {
 	return messages
 }
 
-func (m *model) counts() (c tracking.Stats) {
+func (m *model) counts() (c stats.Tracking) {
 	keys, prefixes := make(map[string]bool), make(map[string]bool)
 	for i, o := range m.options {
 		if o == nil {
 			continue
 		}
-		c.Trackers++
+		c.Clients++
 		c.Items += len(m.read[i])
 		maps.Copy(keys, m.read[i])
 		for _, p := range o.Prefixes {

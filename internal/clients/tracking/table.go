@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Table holds a node's trackers and the keys that they have read. It is safe for concurrent use.
@@ -183,12 +185,9 @@ func (t *Table) shrink() {
 	}
 }
 
-// Stats holds the numbers of trackers, keys and prefixes. Items is the number of (key, tracker) pairs.
-type Stats struct{ Trackers, Keys, Items, Prefixes int }
-
 // Stats returns the current counts.
-func (t *Table) Stats() Stats {
+func (t *Table) Stats() stats.Tracking {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return Stats{len(t.trackers), len(t.all), t.items, len(t.prefixes.byText)}
+	return stats.Tracking{Clients: len(t.trackers), Keys: len(t.all), Items: t.items, Prefixes: len(t.prefixes.byText)}
 }

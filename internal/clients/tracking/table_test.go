@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/clients/tracking"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // client records the invalidations that it receives.
@@ -46,7 +47,7 @@ func names(words ...string) (keys [][]byte) {
 	return keys
 }
 
-func expectCounts(t *testing.T, table *tracking.Table, want tracking.Stats) {
+func expectCounts(t *testing.T, table *tracking.Table, want stats.Tracking) {
 	t.Helper()
 	if got := table.Stats(); got != want {
 		t.Errorf("census %+v, want %+v", got, want)
@@ -59,14 +60,14 @@ func TestKeyIsInvalidatedOnceAtItsNextChange(t *testing.T) {
 	table.Start(b.Tracker, tracking.Options{})
 	table.Remember(a.Tracker, names("k", "l", "k"))
 	table.Remember(b.Tracker, names("k"))
-	expectCounts(t, table, tracking.Stats{Trackers: 2, Keys: 2, Items: 3})
+	expectCounts(t, table, stats.Tracking{Clients: 2, Keys: 2, Items: 3})
 	table.Invalidate([]string{"other", "l", "k", "k"}, nil)
 	a.expect(t, "l", "k")
 	b.expect(t, "k")
 	table.Invalidate([]string{"k"}, nil)
 	a.expect(t)
 	b.expect(t)
-	expectCounts(t, table, tracking.Stats{Trackers: 2})
+	expectCounts(t, table, stats.Tracking{Clients: 2})
 }
 
 func TestNoLoopRemovesWithoutNotifying(t *testing.T) {
@@ -90,7 +91,7 @@ func TestPrefixesAreInvalidatedTogetherInOrder(t *testing.T) {
 	table.Start(a.Tracker, tracking.Options{BCast: true, Prefixes: []string{"b", "a", "long"}})
 	table.Start(all.Tracker, tracking.Options{BCast: true, NoLoop: true})
 	table.Remember(a.Tracker, names("x"))
-	expectCounts(t, table, tracking.Stats{Trackers: 2, Prefixes: 4})
+	expectCounts(t, table, stats.Tracking{Clients: 2, Prefixes: 4})
 	table.Invalidate([]string{"b1", "a2", "x", "a1", "a2", ""}, nil)
 	a.expect(t, "a1+a2", "b1")
 	all.expect(t, "+a1+a2+b1+x")
@@ -99,7 +100,7 @@ func TestPrefixesAreInvalidatedTogetherInOrder(t *testing.T) {
 	all.expect(t)
 	table.Stop(a.Tracker)
 	table.Stop(all.Tracker)
-	expectCounts(t, table, tracking.Stats{})
+	expectCounts(t, table, stats.Tracking{})
 	if table.Active() {
 		t.Error("active without a tracker")
 	}
@@ -108,13 +109,13 @@ func TestPrefixesAreInvalidatedTogetherInOrder(t *testing.T) {
 func TestStoppedTrackerIsNotNotified(t *testing.T) {
 	table, a := tracking.New(0), newClient()
 	table.Remember(a.Tracker, names("k"))
-	expectCounts(t, table, tracking.Stats{})
+	expectCounts(t, table, stats.Tracking{})
 	table.Start(a.Tracker, tracking.Options{})
 	table.Remember(a.Tracker, names("k"))
 	table.Stop(a.Tracker)
 	table.Stop(a.Tracker)
 	table.Remember(a.Tracker, names("k"))
-	expectCounts(t, table, tracking.Stats{})
+	expectCounts(t, table, stats.Tracking{})
 	table.Invalidate([]string{"k"}, nil)
 	table.InvalidateAll()
 	a.expect(t)
@@ -131,7 +132,7 @@ func TestFullTableInvalidatesEvictedKeys(t *testing.T) {
 	if len(a.received) != 7 {
 		t.Errorf("told of %q", a.received)
 	}
-	expectCounts(t, table, tracking.Stats{Trackers: 1, Keys: 3, Items: 3})
+	expectCounts(t, table, stats.Tracking{Clients: 1, Keys: 3, Items: 3})
 	if !table.SetMax(1) || len(a.received) != 9 {
 		t.Errorf("told of %q", a.received)
 	}
@@ -149,7 +150,7 @@ func TestInvalidateAllReachesEveryTracker(t *testing.T) {
 	a.expect(t)
 	b.expect(t, "p1")
 	table.Remember(a.Tracker, names("k"))
-	expectCounts(t, table, tracking.Stats{Trackers: 2, Keys: 1, Items: 1, Prefixes: 1})
+	expectCounts(t, table, stats.Tracking{Clients: 2, Keys: 1, Items: 1, Prefixes: 1})
 }
 
 func TestOverlapping(t *testing.T) {

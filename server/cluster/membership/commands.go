@@ -45,9 +45,8 @@ func (ad *Admin) Links() (links []commands.ClusterLink) {
 }
 
 // Traffic implements commands.Cluster.
-func (ad *Admin) Traffic() commands.ClusterTraffic {
-	sent, received, dropped := ad.m.Cluster.RPC.Traffic()
-	return commands.ClusterTraffic{Sent: sent, Received: received, Dropped: dropped}
+func (ad *Admin) Traffic() (sent, received, dropped uint64) {
+	return ad.m.Cluster.RPC.Traffic()
 }
 
 // CountKeysInSlot implements commands.Cluster.

@@ -31,8 +31,8 @@ func (ob *Observer) Describe(r *overview.Report, within time.Duration) {
 	}
 	for i := range t.Partitions {
 		part := &t.Partitions[i]
-		l := overview.Leader{Partition: part.Number, Behind: map[string]uint64{}, Bytes: part.Bytes, Gives: (*overview.SlotMigration)(part.Gives),
-			Moves: (*overview.ReplicaMove)(part.Moves), Everywhere: part.Nodes == nil, Pinned: part.Pinned, Unsplit: part.Unsplit}
+		l := overview.Leader{Partition: part.Number, Behind: map[string]uint64{}, Bytes: part.Bytes, Gives: part.Gives,
+			Moves: part.Moves, Everywhere: part.Nodes == nil, Pinned: part.Pinned, Unsplit: part.Unsplit}
 		if part.Nodes != nil && !part.Pinned {
 			l.Wanted = ob.m.o.Live.Config().ReplicasIn(ob.m.Cluster.Meta.Spreads())
 		}

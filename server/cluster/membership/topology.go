@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster"
@@ -176,7 +177,7 @@ func (ob *Observer) topologyPartition(state *meta.State, p *meta.Partition, poll
 	}
 	part.Pinned = p.Why == meta.ByOperator
 	if coming, going := reshard.PendingMoves(state, p, members); len(coming)+len(going) > 0 && members != nil {
-		part.Moves = &commands.ClusterMove{From: names(going), To: names(coming), Why: p.Why, Percent: copiedPercent(polled, at, coming),
+		part.Moves = &stats.ReplicaMove{From: names(going), To: names(coming), Why: p.Why, Percent: copiedPercent(polled, at, coming),
 			Waits: moveWaits(polled, at, coming)}
 	}
 	for i := 0; at >= 0 && i < len(polled.Nodes); i++ {
@@ -184,7 +185,7 @@ func (ob *Observer) topologyPartition(state *meta.State, p *meta.Partition, poll
 	}
 	for i, h := range state.Migrations() {
 		if h.From == p.Number && i == 0 {
-			part.Gives = &commands.ClusterMigration{
+			part.Gives = &stats.SlotMigration{
 				To: int(h.To), Slots: h.Slots.String(), Percent: 100 - 100*share.Intersect(h.Slots).Len()/h.Slots.Len(),
 				Why: h.Why, Waits: status.Stats.Waits, Stalled: status.Stats.Stalled, Cancelled: h.Cancelled,
 			}

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/partitions/disk"
 )
 
@@ -67,19 +68,14 @@ func (g *growth) grown(size int64, now time.Time) int64 {
 
 // Run updates the disk and memory alarms, and logs changes in write availability, until ctx ends.
 func (h *Health) Run(ctx context.Context) {
-	tick := time.NewTicker(alarmEvery)
-	defer tick.Stop()
-	for {
+	check := func() {
 		h.log.check(h, time.Now())
 		h.checkDisk(time.Now())
 		h.checkMemory(time.Now())
 		h.latest.readDatabases() // so that INFO has recent key counts during a long command
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
 	}
+	check()
+	syncx.Every(ctx, alarmEvery, check)
 }
 
 // checkDisk raises the disk alarm if there may be too little space for the next snapshot, and for the log's growth until then. The log

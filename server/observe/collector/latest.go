@@ -26,7 +26,7 @@ type latestStats struct {
 	databases  syncx.Latest[[]stats.Database]
 	scripts    syncx.Latest[stats.Scripts]
 	streams    syncx.Latest[stats.Streams]
-	walk       syncx.Latest[walk]
+	walk       syncx.Latest[overview.Report]
 	lastHour   syncx.Latest[overview.History]
 	overruled  syncx.Latest[[]overview.Overruled]
 }

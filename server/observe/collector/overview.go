@@ -74,24 +74,19 @@ func (c *Collector) topologyEpoch() uint64 {
 }
 
 func (c *Collector) makeOverview() *overview.Report {
-	w := c.latest.walk.Get(func() walk {
-		c.overviews.walk.renew(c.Streams, time.Now())
-		return c.overviews.walk
-	}, c.latest.blocked)
-	r := &overview.Report{At: time.Now(), Standalone: c.o.Membership == nil, Open: c.o.Users.Initial() != nil, Leaders: []overview.Leader{}}
+	r := new(c.latest.walk.Get(func() overview.Report { return c.overviews.walk.renew(c.Streams) }, c.latest.blocked))
+	r.At, r.Leaders = time.Now(), []overview.Leader{}
+	r.Standalone, r.Open = c.o.Membership == nil, c.o.Users.Initial() != nil
 	if c.o.Membership == nil {
 		self := c.OwnOverview()
 		r.Nodes = []overview.Node{self}
-		r.SetFaults(c.standaloneFaults())
+		r.SetFaults(c.faults())
 		for i := range c.o.Partitions.All() {
 			r.Leaders = append(r.Leaders, overview.Leader{Partition: i, Node: self.ID, Behind: map[string]uint64{}})
 		}
 	} else {
 		c.o.Membership.Observer.Describe(r, membership.OverviewWithin)
 	}
-	r.Streams, r.InAll, r.DeadLetters = w.streams.Streams, w.streams.InAll, overview.DeadLetterStreamsOf(w.warnings.deadLetters)
-	r.GroupWarnings = w.warnings.groups
-	r.FutureStreams = w.warnings.future
 	r.Unsharded = c.o.Partitions.Modes.Sharding().Unsharded()
 	r.Evaluate()
 	return r

@@ -133,13 +133,22 @@ func (c *Streams) askViews(q viewQuestion, others map[uint64][]replication.Parti
 	return answers, err
 }
 
+// askKey runs a query for one key. If that is a topic, it sets q.Topic and queries the shards instead.
+func (c *Streams) askKey(q *viewQuestion) ([]viewAnswer, error) {
+	answers, err := c.askViews(*q, c.remotePartitions(q))
+	if i := slices.IndexFunc(answers, func(a viewAnswer) bool { return a.Topic != nil }); i >= 0 {
+		q.Topic = answers[i].Topic
+		return c.askViews(*q, c.remotePartitions(q))
+	}
+	return answers, err
+}
+
 // CountEntries returns the reply of MILLRACE COUNT.
 func (c *Streams) CountEntries(db int, key []byte, start, end streams.ID) (count uint64, err error) {
 	q := viewQuestion{One: true, Counts: true, DB: db, Key: key, Start: start, End: end}
-	answers, err := c.askViews(q, c.remotePartitions(&q))
-	q.Topic = topicSpecOf(answers)
+	answers, err := c.askKey(&q)
 	if q.Topic != nil {
-		return c.countInTopic(q)
+		return countInTopic(q.Topic, answers, err)
 	}
 	for _, a := range answers {
 		count = max(count, a.Count)

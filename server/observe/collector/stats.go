@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/internal/clients/pubsub"
 	"github.com/millrace-io/millrace/internal/machine"
 	"github.com/millrace-io/millrace/internal/release"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -26,8 +25,8 @@ func (c *Collector) Stats(of stats.Kinds) *stats.Node {
 	gather(stats.OfProcess, func() { f.Process = processStats() })
 	gather(stats.OfCPU, func() { f.CPU.User, f.CPU.System = machine.CPUTime() })
 	gather(stats.OfClients, func() { f.Clients = l.clients.Get(c.clientStats, l.overdue) })
-	gather(stats.OfPubSub, func() { f.PubSub = c.pubSubStats() })
-	gather(stats.OfTracking, func() { f.Tracking = c.trackingStats() })
+	gather(stats.OfPubSub, func() { f.PubSub = c.o.Front.PubSub().Stats() })
+	gather(stats.OfTracking, func() { f.Tracking = c.o.Front.Tracked().Stats() })
 	gather(stats.OfTraffic, func() { f.Traffic = c.trafficStats() })
 	gather(stats.OfCommands, func() { f.Commands = c.o.Front.Commands() })
 	gather(stats.OfErrors, func() { f.Errors = c.o.Front.Errors() })
@@ -44,7 +43,8 @@ func (c *Collector) Stats(of stats.Kinds) *stats.Node {
 	gather(stats.OfScripts, func() { f.Scripts = l.scripts.Get(c.o.Partitions.Stats.Scripts, l.overdue) })
 	gather(stats.OfStreams, func() { f.Streams = l.streams.Get(c.Streams.streamMetrics, l.blocked) })
 	gather(stats.OfReplication, func() { f.Replication = control.ReplicationStats(c.o.Cluster) })
-	gather(stats.OfCluster, func() { f.Cluster = c.clusterStats() })
+	gather(stats.OfCluster, func() { f.Cluster = control.ClusterStats(c.o.Cluster) })
+	gather(stats.OfCluster, func() { f.Cluster.Faults = c.faults() })
 	gather(stats.OfWrites, func() { f.Writes = string(c.Health.Writes().State) })
 	f.DiskStall, f.Running = c.o.Disk.StalledFor(), c.o.Partitions.Stats.Running()
 	return f
@@ -76,18 +76,11 @@ func (c *Collector) serverStats() stats.Server {
 	}
 }
 
-func (c *Collector) clusterStats() stats.Cluster {
-	f := control.ClusterStats(c.o.Cluster)
+// faults returns the cluster's assessment, or the stalled disk of a standalone node.
+func (c *Collector) faults() (f stats.Faults) {
 	if c.o.Membership != nil {
-		f.Faults = c.o.Membership.Observer.Faults()
-	} else {
-		f.Faults = c.standaloneFaults()
+		return c.o.Membership.Observer.Faults()
 	}
-	return f
-}
-
-// standaloneFaults reports a stalled disk. In a cluster, the assessment does that.
-func (c *Collector) standaloneFaults() (f stats.Faults) {
 	if stall := c.o.Disk.StalledFor(); stall >= StalledAfter {
 		self := stats.NodeName{ID: c.o.ID, Addr: c.o.Addr()}
 		f.Disks = []stats.DiskFault{{Node: self, Condition: string(fitness.Stalled), Latency: stall}}
@@ -102,18 +95,6 @@ func (c *Collector) clientStats() stats.Clients {
 	f.BlockedWithDeadline = b.WithDeadline
 	f.BlockingKeys, f.BlockingKeysOfGroups = b.Keys, b.KeysOfGroups
 	return f
-}
-
-func (c *Collector) pubSubStats() stats.PubSub {
-	s := c.o.Front.PubSub().Stats()
-	return stats.PubSub{
-		Clients: s.Clients, Channels: s.Topics[pubsub.Channel], Patterns: s.Topics[pubsub.Pattern], ShardChannels: s.Topics[pubsub.Shard],
-	}
-}
-
-func (c *Collector) trackingStats() stats.Tracking {
-	s := c.o.Front.Tracked().Stats()
-	return stats.Tracking{Clients: s.Trackers, Keys: s.Keys, Items: s.Items, Prefixes: s.Prefixes}
 }
 
 func (c *Collector) trafficStats() stats.Traffic {

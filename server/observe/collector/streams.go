@@ -17,22 +17,16 @@ type Streams struct{ o *Options }
 
 // List returns the reply of MILLRACE STREAMS.
 func (c *Streams) List(o stats.StreamOptions) ([]byte, error) {
-	all, _, err := c.streams(o, false)
+	r, err := c.streams(o, false)
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(all)
+	return json.Marshal(overview.Streams{Streams: r.Streams, InAll: r.InAll})
 }
 
-// streamWarnings lists what needs an operator in any stream, including those that are not shown.
-type streamWarnings struct {
-	deadLetters []stats.DeadLetterStream
-	groups      []stats.GroupWarning
-	future      []stats.FutureStream
-}
-
-// streams returns streams from all partitions and, if requested, the warnings. After an error the result is partial.
-func (c *Streams) streams(o stats.StreamOptions, withWarnings bool) (r overview.Streams, w streamWarnings, err error) {
+// streams returns a report with only the streams of all partitions and, if requested, the warnings
+// about any stream. After an error the result is partial.
+func (c *Streams) streams(o stats.StreamOptions, withWarnings bool) (r overview.Report, err error) {
 	q := viewQuestion{Options: o, Letters: withWarnings}
 	others := c.remotePartitions(&q)
 	merges := len(others) > 0 || o.Skip == 0 || c.views().HasTopics() // otherwise the skipped streams need no statistics
@@ -40,29 +34,31 @@ func (c *Streams) streams(o stats.StreamOptions, withWarnings bool) (r overview.
 		q.Options.Skip, q.Options.Most = 0, o.Skip+o.Most
 	}
 	answers, err := c.askViews(q, others)
+	var deadLetters []stats.DeadLetterStream
 	var parts []stats.Streams
 	for _, a := range answers {
 		parts = append(parts, a.Streams)
-		w.deadLetters = append(w.deadLetters, a.Letters...)
-		w.groups = append(w.groups, a.Warnings...)
-		w.future = append(w.future, a.Future...)
+		deadLetters = append(deadLetters, a.Letters...)
+		r.GroupWarnings = append(r.GroupWarnings, a.Warnings...)
+		r.FutureStreams = append(r.FutureStreams, a.Future...)
 	}
-	w.groups = stats.MergeGroupWarnings(w.groups)
-	w.future = stats.MergeFutureStreams(w.future)
+	r.GroupWarnings = stats.MergeGroupWarnings(r.GroupWarnings)
+	r.FutureStreams = stats.MergeFutureStreams(r.FutureStreams)
 	f, mayLag := parts[0], c.o.Live.Config().GroupMayLag.Of()
 	if merges {
 		topics := streamstats.WholeTopics(c.topicParts(answers), o.By, err == nil)
 		if withWarnings {
-			w.deadLetters = append(w.deadLetters, streamstats.DeadLetterTopics(topics)...)
+			deadLetters = append(deadLetters, streamstats.DeadLetterTopics(topics)...)
 		}
 		f = streamstats.MergeStreams(append(parts, stats.Streams{Shown: topics}), o)
-		slices.SortStableFunc(w.deadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
+		slices.SortStableFunc(deadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
 	}
-	r = overview.Streams{Streams: make([]overview.Stream, len(f.Shown)), InAll: len(f.Shown) + f.NotShown}
+	r.DeadLetters = overview.DeadLetterStreamsOf(deadLetters)
+	r.Streams, r.InAll = make([]overview.Stream, len(f.Shown)), len(f.Shown)+f.NotShown
 	for i := range f.Shown {
 		r.Streams[i] = overview.StreamOf(&f.Shown[i], mayLag)
 	}
-	return r, w, err
+	return r, err
 }
 
 // One returns the reply of MILLRACE STREAM.
@@ -81,10 +77,9 @@ func (c *Streams) One(db int, key []byte) ([]byte, error) {
 // Stats returns the statistics of a stream, or nil if it does not exist.
 func (c *Streams) Stats(db int, key []byte) (*stats.Stream, error) {
 	q := viewQuestion{One: true, DB: db, Key: key}
-	answers, err := c.askViews(q, c.remotePartitions(&q))
-	q.Topic = topicSpecOf(answers)
+	answers, err := c.askKey(&q)
 	if q.Topic != nil {
-		return c.topicStats(q), nil
+		return streamstats.WholeTopic(db, key, q.Topic, c.topicParts(answers)), nil // it reports the shards that it lacks
 	}
 	for _, a := range answers {
 		if len(a.Streams.Shown) > 0 {
@@ -120,7 +115,7 @@ func (c *Streams) Tracked() (kept []stats.Stream, behind time.Duration) {
 	}
 	// ByBehind also ranks by long-pending entries, so the first stream need not have the highest lag. Several are therefore checked.
 	const limit = 10
-	latest, _, _ := c.streams(stats.StreamOptions{By: stats.ByBehind, Most: limit}, false) // an error only makes the list incomplete
+	latest, _ := c.streams(stats.StreamOptions{By: stats.ByBehind, Most: limit}, false) // an error only makes the list incomplete
 	for i := range latest.Streams {
 		for _, g := range latest.Streams[i].Groups {
 			behind = max(behind, time.Duration(g.Behind*float64(time.Second)))

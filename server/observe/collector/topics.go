@@ -40,14 +40,6 @@ func isLeaderless(t *commands.Topology, slot uint16) bool {
 	return p != nil && p.Leader == 0
 }
 
-// topicSpecOf returns the layout of the topic that a query for one stream has found, or nil.
-func topicSpecOf(answers []viewAnswer) (spec *topic.Spec) {
-	for i := range answers {
-		spec = cmp.Or(spec, answers[i].Topic)
-	}
-	return spec
-}
-
 // allTopics returns the statistics of the cluster's topics, or at least of the first ones if limit is
 // not 0. Some may lack shards.
 func (c *Streams) allTopics(limit int) []stats.Stream {
@@ -79,15 +71,8 @@ func (c *Streams) streamMetrics() stats.Streams {
 	return streamstats.MergeStreams([]stats.Streams{own, {Shown: topics}}, o)
 }
 
-// topicStats returns the statistics of q.Topic.
-func (c *Streams) topicStats(q viewQuestion) *stats.Stream {
-	answers, _ := c.askViews(q, c.remotePartitions(&q)) // the result reports the shards that it lacks
-	return streamstats.WholeTopic(q.DB, q.Key, q.Topic, c.topicParts(answers))
-}
-
-// countInTopic counts entries of q.Topic. It fails unless all shards respond.
-func (c *Streams) countInTopic(q viewQuestion) (total uint64, err error) {
-	answers, err := c.askViews(q, c.remotePartitions(&q))
+// countInTopic adds up the result of askKey. It fails unless all shards respond.
+func countInTopic(spec *topic.Spec, answers []viewAnswer, err error) (total uint64, _ error) {
 	counts := map[int]uint64{}
 	for _, a := range answers {
 		if a.Err != "" {
@@ -95,7 +80,7 @@ func (c *Streams) countInTopic(q viewQuestion) (total uint64, err error) {
 		}
 		maps.Copy(counts, a.ShardCounts)
 	}
-	if len(counts) < q.Topic.Shards {
+	if len(counts) < spec.Shards {
 		return 0, cmp.Or(err, errShardUnavailable)
 	}
 	for _, count := range counts {

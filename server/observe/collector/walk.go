@@ -13,24 +13,21 @@ const walkRest = 10
 
 // walk caches the part of the overview report that describes the streams.
 type walk struct {
-	streams  overview.Streams
-	warnings streamWarnings
-
-	made time.Time
-	took time.Duration
+	report overview.Report
+	made   time.Time
+	took   time.Duration
 }
 
 // renew queries the streams, unless the cached result is still fresh.
-func (w *walk) renew(s *Streams, now time.Time) {
-	if now.Sub(w.made) < walkRest*w.took {
-		return
+func (w *walk) renew(s *Streams) overview.Report {
+	if time.Since(w.made) < walkRest*w.took {
+		return w.report
 	}
 	began := time.Now()
-	streams, warnings, err := s.streams(stats.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
-	w.streams, w.warnings = streams, warnings
+	report, err := s.streams(stats.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
 	if err != nil {
 		began = time.Now() // do not count the wait for an unresponsive node, which would prolong the caching
 	}
-	w.made = time.Now()
-	w.took = w.made.Sub(began)
+	*w = walk{report: report, made: time.Now(), took: time.Since(began)}
+	return report
 }

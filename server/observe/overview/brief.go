@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -22,10 +21,7 @@ func (r *Report) Lines() (lines []string) {
 	}
 	for _, i := range r.Findings[:min(len(r.Findings), BriefFindings)] {
 		if !refuses || i.Kind != Refuses && i.Kind != Leaderless {
-			if i.Database != 0 { // other commands need it to find the stream
-				i.About += fmt.Sprintf(" (db%d)", i.Database)
-			}
-			lines = append(lines, i.About+" "+i.Text)
+			lines = append(lines, inDatabase(i.About, i.Database)+" "+i.Text)
 		}
 	}
 	if more := r.Further(); more != "" {

@@ -29,15 +29,12 @@ var checks = []check{
 	{Leaderless, bad, (*Report).checkLeaders},
 	{Refuses, warning, (*Report).checkWrites},
 	{"certificate-ended", bad, eachNode(func(r *Report, n *Node) Finding {
-		return when(!n.CertEnds.IsZero() && !n.CertEnds.After(r.At),
-			"has an expired TLS certificate",
+		return when(!n.CertEnds.IsZero() && !n.CertEnds.After(r.At), "has an expired TLS certificate",
 			"Clients that verify it cannot connect. Replace the certificate file; no restart is needed.")
 	})},
 	{Down, bad, eachNode((*Report).checkDown)},
 	{"disk-stalled", bad | fault, eachNode(func(_ *Report, n *Node) Finding {
-		return when(n.stalled(),
-			"has a stalled disk: a write has been waiting for "+display.Short(n.DiskFault.Latency),
-			diskRemedy)
+		return when(n.stalled(), "has a stalled disk: a write has been waiting for "+display.Short(n.DiskFault.Latency), diskRemedy)
 	})},
 	{"link-broken", bad | fault, linksThatAre(fitness.Broken)},
 	{"command-running", fault, eachNode(func(_ *Report, n *Node) Finding {
@@ -59,15 +56,13 @@ var checks = []check{
 			"The node repairs them automatically. Keep its log and report this as a bug.")
 	})},
 	{"old-entries-damaged", bad, eachNode(func(_ *Report, n *Node) Finding {
-		return when(n.ColdEntries.Damaged > 0,
-			"has corrupt or missing pack files (cold entries)",
+		return when(n.ColdEntries.Damaged > 0, "has corrupt or missing pack files (cold entries)",
 			"Its log lists them. They are repaired automatically if another node has a copy; if this warning persists, stop the node and run millrace check.")
 	})},
 	{"retention-zero", bad, (*Report).checkZeroLimits},
 	{"disk-slow", fault, eachNode(func(_ *Report, n *Node) Finding {
 		return when(n.DiskFault.Condition == fitness.Slow,
-			"has a slow disk: a read or write takes "+display.Short(n.DiskFault.Latency),
-			diskRemedy)
+			"has a slow disk: a read or write takes "+display.Short(n.DiskFault.Latency), diskRemedy)
 	})},
 	{"link-flapping", fault, linksThatAre(fitness.Flapping)},
 	{"disk-low", warning, eachNode(func(r *Report, n *Node) Finding {
@@ -81,8 +76,7 @@ var checks = []check{
 			"Free space: "+display.Bytes(n.DiskFree)+". Free up more, or writes will be rejected when the disk is full.")
 	})},
 	{"snapshot-failed", warning, eachNode(func(_ *Report, n *Node) Finding {
-		return when(n.SaveFailed,
-			"failed to write its last snapshot",
+		return when(n.SaveFailed, "failed to write its last snapshot",
 			"The write-ahead log keeps growing, and a restart will take longer. See the node's log for the cause.")
 	})},
 	{"memory-low", warning, eachNode(func(_ *Report, n *Node) Finding {
@@ -108,15 +102,13 @@ var checks = []check{
 	{Importing, warning, (*Report).checkImport},
 	{DeadLetters, warning, (*Report).checkDeadLetters},
 	{"jobs-parked", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
-		return when(w.Parked > 0,
-			"has "+display.Count(w.Parked, "parked job", "parked jobs"),
+		return when(w.Parked > 0, "has "+display.Count(w.Parked, "parked job", "parked jobs"),
 			"Set DEADLETTER to move jobs that failed with FATAL to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.")
 	})},
 	{"archive-gap", warning, (*Report).checkArchiveGap},
 	{"backup-late", warning, (*Report).checkBackups},
 	{"backup-left", warning, eachNode(func(_ *Report, n *Node) Finding {
-		return when(n.Backups.Left,
-			"is responsible for backups, but has no backup-to setting",
+		return when(n.Backups.Left, "is responsible for backups, but has no backup-to setting",
 			"Another node takes them, with a delay. Use CONFIG SET to set backup-to on all nodes.")
 	})},
 	{"certificate-ends", warning, eachNode(func(r *Report, n *Node) Finding {
@@ -126,13 +118,10 @@ var checks = []check{
 	})},
 	{"setting-overruled", warning, (*Report).checkSettings},
 	{"older-version", warning, eachNode(func(r *Report, n *Node) Finding {
-		return when(r.runsOtherVersion(*n),
-			"runs version "+n.Version+", but the queried node runs "+r.Nodes[0].Version,
-			"")
+		return when(r.runsOtherVersion(*n), "runs version "+n.Version+", but the queried node runs "+r.Nodes[0].Version, "")
 	})},
 	{"node-tells-nothing", warning, eachNode(func(_ *Report, n *Node) Finding {
-		return when(n.State == "up" && !n.Known && !n.stalled(),
-			"has not reported its status",
+		return when(n.State == "up" && !n.Known && !n.stalled(), "has not reported its status",
 			"It is starting or overloaded.")
 	})},
 	{"future-ids", tolerated, (*Report).checkFutureIDs},

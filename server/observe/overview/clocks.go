@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -34,26 +33,16 @@ func (r *Report) checkPartitionClocks() {
 		More: "Absolute deadlines and schedules take effect " + effect + ". If the system time is correct, run millrace cluster sync-clock."})
 }
 
-// maxFutureNames is how many streams the finding about future IDs names.
-const maxFutureNames = 10
-
 func (r *Report) checkFutureIDs() {
 	var list []string
 	var last int64
 	for _, s := range r.FutureStreams {
-		name := s.Stream.Short()
-		if s.Database != 0 {
-			name += fmt.Sprintf(" (db%d)", s.Database)
-		}
-		list = append(list, name)
+		list = append(list, inDatabase(s.Stream.Short(), s.Database))
 		last = max(last, s.Last)
 	}
 	if len(list) == 0 {
 		return
 	}
-	if len(list) > maxFutureNames {
-		list = append(list[:maxFutureNames], "others")
-	}
-	r.add(Finding{About: "Entry IDs", Says: "are in the future in " + display.And(list),
+	r.add(Finding{About: "Entry IDs", Says: "are in the future in " + firstNames(list),
 		More: "They reach " + Timestamp(time.UnixMilli(last)) + ". MAXAGE and EXPIRE count from the ID, so they keep these entries longer."})
 }

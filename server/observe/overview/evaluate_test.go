@@ -179,8 +179,8 @@ func TestFindings(t *testing.T) {
 		{"archive-gap", "The archive has a gap from 5 minutes ago.", func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-5 * time.Minute) }, func(r shop) { archive(r, "leads", 1) }},
 		{"archive-gap", "The archive has a gap from 3 hours ago.", func(r shop) { a := archive(r, "leads", 1); a.Gap, a.Lacks = noon.Add(-3*time.Hour), true }, func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-3 * time.Hour) }},
 		{"backups-lost", "The archive lost files 5 minutes ago: a pack is missing.", func(r shop) { loss(r, 5*time.Minute) }, func(r shop) { loss(r, 3*time.Hour) }},
-		{"operation-stalled", "Partition 1 cannot finish its split or merge: it waits.", func(r shop) { r.Leaders[1].Gives = &overview.SlotMigration{Waits: "it waits", Stalled: true} }, func(r shop) { r.Leaders[1].Gives = &overview.SlotMigration{Waits: "it waits"} }},
-		{"operation-stalled", "Partition 1 cannot move its replicas: no space.", func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{Waits: "no space"} }, func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{} }},
+		{"operation-stalled", "Partition 1 cannot finish its split or merge: it waits.", func(r shop) { r.Leaders[1].Gives = &stats.SlotMigration{Waits: "it waits", Stalled: true} }, func(r shop) { r.Leaders[1].Gives = &stats.SlotMigration{Waits: "it waits"} }},
+		{"operation-stalled", "Partition 1 cannot move its replicas: no space.", func(r shop) { r.Leaders[1].Moves = &stats.ReplicaMove{Waits: "no space"} }, func(r shop) { r.Leaders[1].Moves = &stats.ReplicaMove{} }},
 		{overview.StandbyLate, "This standby is 50 seconds behind.", func(r shop) { archive(r, "follows", 3, 50, 4) }, func(r shop) { archive(r, "leads", 3, 50, 4) }},
 		{"no-side-leads", "No cluster accepts writes: the primary was demoted.", func(r shop) { archive(r, "follows", 1).Demoted = true }, func(r shop) { archive(r, "follows", 1) }},
 		{"no-side-leads", "This cluster is being demoted", func(r shop) { archive(r, "demotes", 1) }, func(r shop) { archive(r, "leads", 1) }},
@@ -321,7 +321,7 @@ func TestEveryPartitionOfAStalledSplitIsBlocked(t *testing.T) {
 	r := shop()
 	r.Leaders = append(r.Leaders, overview.Leader{Partition: 2, Node: "a"})
 	r.Leaders[0].Slots = "0-16383"
-	r.Leaders[0].Gives = &overview.SlotMigration{To: 1, Waits: "node c is down", Stalled: true}
+	r.Leaders[0].Gives = &stats.SlotMigration{To: 1, Waits: "node c is down", Stalled: true}
 	r.Evaluate()
 	for _, l := range r.Leaders {
 		if got := l.State(r.Addr); !strings.Contains(got, "blocked: node c:1 is down") {

@@ -1,6 +1,10 @@
 package overview
 
-import "github.com/millrace-io/millrace/internal/display"
+import (
+	"fmt"
+
+	"github.com/millrace-io/millrace/internal/display"
+)
 
 // Finding is a warning or problem that needs an operator's attention.
 type Finding struct {
@@ -50,4 +54,20 @@ func (r *Report) findingsOf(kind Kind) (items []Finding) {
 		}
 	}
 	return items
+}
+
+// inDatabase adds the database to a name, because other commands need it to find the stream.
+func inDatabase(name string, db int) string {
+	if db == 0 {
+		return name
+	}
+	return fmt.Sprintf("%s (db%d)", name, db)
+}
+
+// firstNames lists up to ten names.
+func firstNames(all []string) string {
+	if len(all) > 10 {
+		all = append(all[:10:10], "others")
+	}
+	return display.And(all)
 }

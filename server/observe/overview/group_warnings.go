@@ -1,35 +1,21 @@
 package overview
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
-
-// maxOutdatedNames is how many groups OutdatedGroups names.
-const maxOutdatedNames = 10
 
 // OutdatedGroups names the groups that need a higher feature level, or returns "" if there are none.
 func OutdatedGroups(all []stats.GroupWarning) string {
 	var list []string
 	for _, w := range all {
-		switch {
-		case !w.Outdated:
-		case len(list) == maxOutdatedNames:
-			return display.And(append(list, "others"))
-		case w.Database != 0:
-			list = append(list, fmt.Sprintf("%s (db%d)", groupName(w.Stream, w.Group), w.Database))
-		default:
-			list = append(list, groupName(w.Stream, w.Group))
+		if w.Outdated {
+			list = append(list, inDatabase(groupName(w.Stream, w.Group), w.Database))
 		}
 	}
-	if len(list) == 0 {
-		return ""
-	}
-	return display.And(list)
+	return firstNames(list)
 }
 
 func (r *Report) checkOutdatedGroups() {

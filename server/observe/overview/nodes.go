@@ -138,21 +138,18 @@ func (r *Report) runsOtherVersion(n Node) bool {
 	return n.Version != "" && n.Version != r.Nodes[0].Version
 }
 
-func (r *Report) checkDown(n *Node) (f Finding) {
-	if !r.isDead(n) {
-		return f
-	}
-	f.Says, f.More = "is down", "Start it, or remove it if it is permanently lost."
+func (r *Report) checkDown(n *Node) Finding {
+	says, more := "is down", "Start it, or remove it if it is permanently lost."
 	if !n.Since.IsZero() {
-		f.Says = "has been down since " + display.Clock(n.Since, r.At)
+		says = "has been down since " + display.Clock(n.Since, r.At)
 	}
 	if n.Leaving {
-		f.Says += ", and its removal is not finished"
+		says += ", and its removal is not finished"
 	}
-	if r.writeObstacle() != "" {
-		f.More = "Start it." // removing a node needs a quorum
+	if r.isDead(n) && r.writeObstacle() != "" {
+		more = "Start it." // removing a node needs a quorum
 	}
-	return f
+	return when(r.isDead(n), says, more)
 }
 
 // addrs lists the addresses of nodes.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Arranged reports whether there are several partitions and the node reports their hash slots. Only then is a table of partitions
@@ -142,7 +143,7 @@ func (l *Leader) State(name func(id string) string) string {
 		all = append(all, text)
 	}
 	if m := l.Moves; m != nil {
-		all = append(all, m.describe(name))
+		all = append(all, describeMove(m, name))
 	}
 	if l.Unsplit != "" {
 		all = append(all, "cannot split: "+l.Unsplit)
@@ -156,7 +157,7 @@ func (l *Leader) State(name func(id string) string) string {
 	return "ok"
 }
 
-func (m *ReplicaMove) describe(name func(id string) string) (text string) {
+func describeMove(m *stats.ReplicaMove, name func(id string) string) (text string) {
 	list := func(ids []string) string {
 		names := make([]string, len(ids))
 		for i, id := range ids {

@@ -112,10 +112,10 @@ type Leader struct {
 	// Learners are the nodes whose replicas have no vote because of max-voters.
 	Learners []string `json:"learners,omitempty"`
 
-	Slots string         `json:"slots,omitempty"` // first and last slot; empty if the partition has none or the node does not report them
-	Bytes int64          `json:"bytes,omitempty"` // size in memory plus cold entries
-	Gives *SlotMigration `json:"gives,omitempty"`
-	Moves *ReplicaMove   `json:"moves,omitempty"`
+	Slots string               `json:"slots,omitempty"` // first and last slot; empty if the partition has none or the node does not report them
+	Bytes int64                `json:"bytes,omitempty"` // size in memory plus cold entries
+	Gives *stats.SlotMigration `json:"gives,omitempty"`
+	Moves *stats.ReplicaMove   `json:"moves,omitempty"`
 	// Everywhere is true if the partition is replicated on all nodes. Pinned is true if an operator chose its nodes.
 	Everywhere bool   `json:"on_all_nodes,omitempty"`
 	Pinned     bool   `json:"pinned,omitempty"`
@@ -127,26 +127,6 @@ type Leader struct {
 	Wanted   int    `json:"replicas_wanted,omitempty"` // from the replicas setting; 0 if it does not apply
 	// TakesWaits is what blocks the incoming slot migration, or an earlier one that it waits for.
 	TakesWaits string `json:"takes_waits,omitempty"`
-}
-
-// ReplicaMove describes replicas that are being rebalanced to other nodes.
-type ReplicaMove struct {
-	From    []string `json:"from"`
-	To      []string `json:"to"`
-	Percent int      `json:"percent"`
-	Why     string   `json:"why"`
-	Waits   string   `json:"waits,omitempty"` // what blocks the creation of a new replica
-}
-
-// SlotMigration describes slots that are being migrated to another partition.
-type SlotMigration struct {
-	To        int    `json:"to"`
-	Slots     string `json:"slots"`
-	Percent   int    `json:"percent"` // percentage of the slots already migrated
-	Why       string `json:"why"`
-	Waits     string `json:"waits"` // what blocks the remaining slots; empty if nothing does
-	Cancelled bool   `json:"cancelled"`
-	Stalled   bool   `json:"stalled,omitempty"` // it has been blocked for several seconds
 }
 
 // Streams is the reply of MILLRACE STREAMS.

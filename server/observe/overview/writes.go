@@ -91,88 +91,81 @@ type Facts struct {
 // diskIsFull is the reason for which Writes.ToFree is set.
 const diskIsFull = "the disk is full"
 
-// status is a Writes without the amount, which differs between nodes in the same state.
-type status struct {
-	state   WriteState
-	why, do string
-}
-
 // WritesOf derives a node's write status from f.
-func WritesOf(f *Facts) Writes {
-	s := f.status()
-	w := Writes{State: s.state, Why: s.why, Do: s.do}
+func WritesOf(f *Facts) (w Writes) {
+	w.State, w.Why, w.Do = f.status()
 	if w.Why == diskIsFull {
 		w.ToFree = f.ToFree
 	}
 	return w
 }
 
-func (f *Facts) status() status {
+func (f *Facts) status() (state WriteState, why, do string) {
 	switch {
 	case f.Silent >= hangsAfter:
-		return status{WritesHang, "the node has not responded to its own PING for " + display.Age(f.Silent), "Restart it"}
+		return WritesHang, "the node has not responded to its own PING for " + display.Age(f.Silent), "Restart it"
 	case f.Stops && f.Leaves:
-		return status{WritesStop, "the node is leaving its cluster", "Use another node"}
+		return WritesStop, "the node is leaving its cluster", "Use another node"
 	case f.Stops:
-		return status{WritesStop, "the node is shutting down", "Use another node"}
+		return WritesStop, "the node is shutting down", "Use another node"
 	case f.Starts && f.Members > 0:
-		return status{WritesStart, fmt.Sprintf("the node can reach only %d of the %d nodes in its cluster", f.Reached, f.Members), "Start the other nodes"}
+		return WritesStart, fmt.Sprintf("the node can reach only %d of the %d nodes in its cluster", f.Reached, f.Members), "Start the other nodes"
 	case f.Starts:
-		return status{WritesStart, fmt.Sprintf("the node is starting and has loaded %d%% of its data", f.Read), "Wait for it to finish"}
+		return WritesStart, fmt.Sprintf("the node is starting and has loaded %d%% of its data", f.Read), "Wait for it to finish"
 	case f.ReplacedBy != "":
-		return status{WritesReplaced, "cluster " + f.ReplacedBy + " was promoted to primary",
+		return WritesReplaced, "cluster " + f.ReplacedBy + " was promoted to primary",
 			"Point clients to that cluster. Keep this cluster's data directories: they may hold acknowledged writes that the other cluster lacks. " +
-				"To make this cluster its standby, start these nodes with new data directories and --follow"}
+				"To make this cluster its standby, start these nodes with new data directories and --follow"
 	case f.Sidelined:
 		return f.stalled()
 	case len(f.NoLeader) > 0 && f.BrokenOut+f.BrokenIn > 0:
-		return status{WritesNoLeader, f.brokenLinks(), "Use another node, and check firewalls and routes between the cluster addresses"}
+		return WritesNoLeader, f.brokenLinks(), "Use another node, and check firewalls and routes between the cluster addresses"
 	case len(f.NoLeader) > 0:
-		return status{WritesNoLeader, display.Plural(len(f.NoLeader), "partition ", "partitions ") + display.List(f.NoLeader) + display.Plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"}
+		return WritesNoLeader, display.Plural(len(f.NoLeader), "partition ", "partitions ") + display.List(f.NoLeader) + display.Plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"
 	case f.DiskFull:
-		return status{WritesNoDisk, diskIsFull, "Free up disk space; no restart is needed"}
+		return WritesNoDisk, diskIsFull, "Free up disk space; no restart is needed"
 	case f.DiskStill >= lateAfter:
 		return f.stalled()
 	case f.CatchesUp:
-		return status{WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"}
+		return WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"
 	case f.DiskLow && (f.Standalone || f.FewDisks):
-		return status{WritesNoDisk, diskIsFull, adviceTrimHere}
+		return WritesNoDisk, diskIsFull, adviceTrimHere
 	case f.DiskLow && f.LittleData:
-		return status{WritesNoDisk, diskIsFull, "Free up disk space, because trimming streams would not free enough; no restart is needed"}
+		return WritesNoDisk, diskIsFull, "Free up disk space, because trimming streams would not free enough; no restart is needed"
 	case f.DiskLow:
-		return status{WritesNoDisk, diskIsFull, "Free up disk space, or trim streams through another node; no restart is needed"}
+		return WritesNoDisk, diskIsFull, "Free up disk space, or trim streams through another node; no restart is needed"
 	case f.StandbyCatchesUp && f.StandbyLag >= lateAfter:
-		return status{WritesStart, "this standby is catching up, and is " + display.Age(f.StandbyLag) + " behind", "Wait for it to finish before you read from it"}
+		return WritesStart, "this standby is catching up, and is " + display.Age(f.StandbyLag) + " behind", "Wait for it to finish before you read from it"
 	case f.Standby && f.StandbyLag >= standbyLate:
-		return status{WritesStandby, "this is a standby, and it is " + display.Age(f.StandbyLag) + " behind", "Send writes to the primary, and check its archive"}
+		return WritesStandby, "this is a standby, and it is " + display.Age(f.StandbyLag) + " behind", "Send writes to the primary, and check its archive"
 	case f.Standby:
-		return status{WritesStandby, "this is a standby", "Send writes to the primary, or promote this cluster"}
+		return WritesStandby, "this is a standby", "Send writes to the primary, or promote this cluster"
 	case f.ArchiveLate && f.ArchiveCause == stats.ChainMissing:
-		return status{WritesArchive, "this cluster's archive is missing from backup-to, so a standby may have been promoted",
-			"Restore access to the archive. If no standby was promoted, start a new archive with millrace cluster promote --new-archive"}
+		return WritesArchive, "this cluster's archive is missing from backup-to, so a standby may have been promoted",
+			"Restore access to the archive. If no standby was promoted, start a new archive with millrace cluster promote --new-archive"
 	case f.ArchiveLate && f.ArchiveCause == stats.NoRecoveryPoint:
-		return status{WritesArchive, "the partitions did not reach a recovery point for the archive within backup-log-within",
-			"Stop the slow commands listed by SLOWLOG GET, and start any nodes that are down"}
+		return WritesArchive, "the partitions did not reach a recovery point for the archive within backup-log-within",
+			"Stop the slow commands listed by SLOWLOG GET, and start any nodes that are down"
 	case f.ArchiveLate:
-		return status{WritesArchive, "the archive lag exceeds backup-log-within", "Restore access to backup-to"}
+		return WritesArchive, "the archive lag exceeds backup-log-within", "Restore access to backup-to"
 	case f.FewDisks:
-		return status{WritesFewDisks, "too few nodes can store writes for a quorum", "Free up space on full disks, and start any nodes that are down"}
+		return WritesFewDisks, "too few nodes can store writes for a quorum", "Free up space on full disks, and start any nodes that are down"
 	case f.Running >= lateAfter:
-		return status{WritesWait, "a command or script has been running for " + display.Age(f.Running), "Wait for it to finish; SLOWLOG GET then lists it"}
+		return WritesWait, "a command or script has been running for " + display.Age(f.Running), "Wait for it to finish; SLOWLOG GET then lists it"
 	case f.Oldest >= lateAfter:
-		return status{WritesWait, "writes have been waiting to commit for " + display.Age(f.Oldest), "Check the nodes for overload, the leader's disk, and the network between the nodes"}
+		return WritesWait, "writes have been waiting to commit for " + display.Age(f.Oldest), "Check the nodes for overload, the leader's disk, and the network between the nodes"
 	case f.InTransit >= lateAfter:
-		return status{WritesWait, "a stalled slot migration has blocked some keys for " + display.Age(f.InTransit), "Run millrace cluster status for the cause"}
+		return WritesWait, "a stalled slot migration has blocked some keys for " + display.Age(f.InTransit), "Run millrace cluster status for the cause"
 	case f.NoMemory:
-		return status{WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"}
+		return WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"
 	case f.Paused != "":
-		return status{WritesPaused, "CLIENT PAUSE is in effect until " + f.Paused, "CLIENT UNPAUSE ends a WRITE pause; an ALL pause must expire"}
+		return WritesPaused, "CLIENT PAUSE is in effect until " + f.Paused, "CLIENT UNPAUSE ends a WRITE pause; an ALL pause must expire"
 	}
-	return status{state: WritesReady}
+	return WritesReady, "", ""
 }
 
-func (f *Facts) stalled() status {
-	return status{WritesNoDisk, "the disk has not responded for " + display.Age(f.DiskStill), "Check the disk"}
+func (f *Facts) stalled() (state WriteState, why, do string) {
+	return WritesNoDisk, "the disk has not responded for " + display.Age(f.DiskStill), "Check the disk"
 }
 
 // brokenLinks describes in which direction the node is cut off.

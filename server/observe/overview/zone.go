@@ -12,5 +12,5 @@ func (r *Report) SetZone(zone *time.Location) {
 	r.Evaluate()
 }
 
-// ArchiveBrief is like Archive.Brief, in the report's time zone.
+// ArchiveBrief is like stats.ArchiveStatus.Brief, in the report's time zone.
 func (r *Report) ArchiveBrief() string { return r.Archive().BriefIn(cmp.Or(r.zone, time.Local)) }

@@ -51,7 +51,7 @@ func (f *fake) start() {
 		History: history.Open(f.fs, "d"), Cluster: f, RPC: network.Add(uint64(f.id[0])), Logger: slog.New(slog.NewTextHandler(&f.log, nil)),
 		Node: func() (id, addr string) { return f.id, f.id + ":6379" },
 		Stats: func(stats.Kinds) *stats.Node {
-			n := &stats.Node{Partitions: []stats.Partition{{Added: added()}}, Clients: stats.Clients{Connected: 7}}
+			n := &stats.Node{Partitions: []stats.Partition{{Counts: stats.Counts{Added: added()}}}, Clients: stats.Clients{Connected: 7}}
 			n.Log.DiskFree = -1
 			if f.free != nil {
 				n.Log.DiskFree = f.free()

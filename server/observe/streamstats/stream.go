@@ -151,7 +151,7 @@ const minTimeID = 1_000_000_000_000
 
 // behind returns a group's time lag: the age of the oldest entry that awaits delivery, or 0 if there is none.
 func behind(s *streams.Stream, g *groups.Group, now int64) time.Duration {
-	return max(unread(s, g, now), unserved(g, now))
+	return max(unreadBetween(s, g, now, 0, math.MaxInt64), unserved(g, now))
 }
 
 // unserved returns the time lag of the pending entries that are not assigned to any consumer. For an entry whose redelivery was
@@ -173,13 +173,8 @@ func isBlocked(s *streams.Stream, g *groups.Group, lag, now int64) bool {
 	return g.Rules() == nil && g.Waiting() >= groups.MaxWaiting || g.Waiting() > 0 && entryAge(g.Unserved(now).Waiting, now) >= behind(s, g, now)
 }
 
-// unread returns the time lag of the entries after the last-delivered ID.
-func unread(s *streams.Stream, g *groups.Group, now int64) time.Duration {
-	return unreadBetween(s, g, now, 0, math.MaxInt64)
-}
-
-// unreadBetween is like unread, but the result is exact only if it is between least and most. Otherwise it is on the same side of
-// them as the exact value. That saves most disk reads.
+// unreadBetween returns the time lag of the entries after the last-delivered ID. It is exact only between least and most,
+// and otherwise on the same side of them as the exact value. That saves most disk reads.
 func unreadBetween(s *streams.Stream, g *groups.Group, now int64, least, most time.Duration) time.Duration {
 	low, high := commands.NextUnread(s, g)
 	sameAge := low.Ms == high.Ms || high.Ms < minTimeID
