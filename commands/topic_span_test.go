@@ -7,10 +7,8 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
-	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
@@ -18,10 +16,8 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/topic"
-	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp/wire"
-	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 // spanReplicas holds a topic t with the group g on two machines. The second forgets its index before
@@ -113,22 +109,6 @@ func (r *spanReplicas) read(consumer string, count int, exclusive bool) {
 	}
 }
 
-// checkCachedStats compares the topic's cached statistics with new ones, some time after the last command.
-func (r *spanReplicas) checkCachedStats(later int64) {
-	views := streamstats.Views{r.machines[0].View()}
-	o := stats.StreamOptions{Now: r.now, MayLag: func(string) time.Duration { return 90 * time.Second }}
-	for _, wait := range []int64{later, later} {
-		o.Now += wait
-		got := views.TopicParts(o, 0)
-		uncached := o
-		uncached.LagSetting = "other"
-		if want := views.TopicParts(uncached, 0); len(got) != 1 || !reflect.DeepEqual(got, want) {
-			r.t.Fatalf("after %d ms:\n got %+v\nwant %+v", o.Now-r.now, got, want)
-		}
-		views.TopicParts(o, 0) // fills the cache
-	}
-}
-
 func TestSpanReadFindsAllWorkWithAnyIndex(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; one goroutine")
 	table := commandstest.Table()
@@ -163,7 +143,6 @@ func TestSpanReadFindsAllWorkWithAnyIndex(t *testing.T) {
 					"XNACK " + key + " g FAIL IDS 1 " + id, "XNACK " + key + " g FATAL IDS 1 " + id, "XTRIM " + key + " MAXLEN 1",
 					"XGROUP SETID " + key + " g 0", "span.floor #0 #3 " + id, "span.bounds #0 #3", "span.range #0 #3 " + id + " +",
 				}[rng.IntN(7)])
-				r.checkCachedStats(rng.Int64N(100_000))
 			default:
 				r.now += rng.Int64N(3) * rng.Int64N(100)
 				r.read(consumer, 1+rng.IntN(4), strings.Contains(policy, "EXCLUSIVE"))

@@ -17,6 +17,7 @@ type applier struct {
 	machine *commands.Machine
 	table   *commands.Table
 	index   uint64
+	note    []byte // from the router of topics
 	now     int64
 }
 
@@ -28,12 +29,12 @@ func newApplier() *applier {
 }
 
 func (a *applier) do(args ...string) []byte {
-	r := commands.Request{Proto: wire.RESP2}
+	r := commands.Request{Proto: wire.RESP2, Note: a.note}
 	for _, arg := range args {
 		r.Args = append(r.Args, []byte(arg))
 	}
 	var err error
-	if r.Command, err = a.table.Find(r.Args); err != nil {
+	if r.Command, err = a.table.Resolve(r.Args); err != nil {
 		panic(err)
 	}
 	a.index++
