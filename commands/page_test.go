@@ -297,7 +297,9 @@ func pageOwn(t *testing.T, table *commands.Table) string {
 // pageSettings returns the reference of the options of XQ.SET.
 func pageSettings() string {
 	var b strings.Builder
-	b.WriteString("\n### Queue settings\n\nXQ.SET and XQ.ALTER accept these settings in any order. Only FILTER can be repeated. Times are in milliseconds.\n")
+	b.WriteString("\n### Queue settings\n\nXQ.SET and XQ.ALTER accept these settings in any order. Only FILTER can be repeated. Times are in milliseconds.\n" +
+		"An exclusion is listed with only one of its two settings. [XQ.SET](#xqset) has further limits.\n" +
+		"A topic rejects GROUPIDLE, and its ORDERBY or FAIRBY must name its KEY.\n")
 	for i, table := range []queueopts.Table{queueopts.Stream, queueopts.Group} {
 		fmt.Fprintf(&b, "\n| %s setting | range | needs | flag | API field | since |\n|---|---|---|---|---|---|\n", []string{"stream", "group"}[i])
 		for _, o := range table {
