@@ -87,24 +87,26 @@ func (w *world) injectFaults(of []fault, n int) error {
 // hold sleeps for the duration of a fault.
 func (w *world) hold() { w.wait(50*time.Millisecond, longest) }
 
+// leadersSeenBy returns a node's index for each partition that it leads, or nil if the asked node does not reply.
+func (w *world) leadersSeenBy(node int) (leaders []int) {
+	reply, _ := w.ask(node, "MILLRACE", "NODES")
+	all, _ := reply.([]any)
+	for _, n := range all {
+		n := workload.Pairs(n)
+		leads, _ := n["leads"].([]any)
+		if j := slices.IndexFunc(w.members, func(m *member) bool { return n["cluster-addr"] == m.bus }); j >= 0 {
+			leaders = append(leaders, slices.Repeat([]int{j}, len(leads))...)
+		}
+	}
+	return leaders
+}
+
 // leader returns the index of the node that the cluster reports as the leader of a random partition. If there is no leader, it returns
 // a random node.
 func (w *world) leader() int {
 	dice := w.rng.IntN(1 << 10)
 	for _, i := range w.rng.Perm(w.nodes) {
-		reply, err := w.ask(i, "MILLRACE", "NODES")
-		if err != nil {
-			continue
-		}
-		var leaders []int // one element per partition
-		for _, n := range reply.([]any) {
-			n := workload.Pairs(n)
-			leads, _ := n["leads"].([]any)
-			if j := slices.IndexFunc(w.members, func(m *member) bool { return n["cluster-addr"] == m.bus }); j >= 0 {
-				leaders = append(leaders, slices.Repeat([]int{j}, len(leads))...)
-			}
-		}
-		if len(leaders) > 0 {
+		if leaders := w.leadersSeenBy(i); len(leaders) > 0 {
 			return leaders[dice%len(leaders)]
 		}
 	}

@@ -108,6 +108,7 @@ func (w *world) isEmpty(node int) error {
 func (w *world) awaitSkew() error {
 	return w.until(resumeIn, func() error {
 		time.Sleep(time.Second)
+		w.skewLeaders()
 		var times []uint64
 		for shard := range topicShards {
 			reply, err := w.ask(0, "XADD", "clock{"+valueIn(shard)+"}", "MAXLEN", "0", "*", "f", "v")

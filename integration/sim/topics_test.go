@@ -1,7 +1,9 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -34,7 +36,23 @@ func (w *world) withTopic(happens func() error) error {
 // majority, or the partitions would not follow it.
 func (w *world) skewClocks() {
 	for i, m := range w.members {
-		m.skew = time.Duration(i%3) * 990 * time.Millisecond
+		m.skew = time.Duration(i%3) * skewStep
+	}
+}
+
+const skewStep = 990 * time.Millisecond
+
+// skewLeaders gives three leaders different clocks. With more than three nodes, two of them may have had the same.
+func (w *world) skewLeaders() {
+	leaders := slices.Compact(w.leadersSeenBy(0))
+	if len(leaders) != 3 {
+		return
+	}
+	slices.SortFunc(leaders, func(a, b int) int { return cmp.Compare(w.members[a].skew, w.members[b].skew) })
+	for i, node := range leaders {
+		m := w.members[node]
+		m.skew = time.Duration(i) * skewStep
+		m.clock.Store(int64(m.skew))
 	}
 }
 
