@@ -186,10 +186,18 @@ func (c *topicClient) advance(kind history.Kind, args ...string) {
 
 // consume holds its jobs for a while. Sometimes it stalls, so that its shards move away and later back.
 func (c *topicClient) consume(group string) {
+	// After a failure, EXCLUSIVE delivers one job per read, so draining must not pause between reads.
+	for again := true; again; {
+		again = c.consumeOnce(group) && c.idle.Load()
+	}
+}
+
+// consumeOnce reports whether it has acknowledged jobs.
+func (c *topicClient) consumeOnce(group string) bool {
 	g, name, called := c.groups[group], fmt.Sprint("c", c.number), time.Now()
 	entries := c.read(history.Deliver, "XREADGROUP", "GROUP", group, name, "COUNT", c.count(), "BLOCK", "500", "STREAMS", c.Key, ">")
 	if len(entries) == 0 {
-		return
+		return false
 	}
 	c.mu.Lock()
 	for _, e := range entries {
@@ -199,7 +207,7 @@ func (c *topicClient) consume(group string) {
 	if !c.idle.Load() {
 		if c.rng.IntN(10) == 0 {
 			time.Sleep(3 * c.AckWait / 2)
-			return
+			return false
 		}
 		time.Sleep(time.Duration(c.rng.Int64N(int64(c.AckWait / 3))))
 	}
@@ -210,5 +218,6 @@ func (c *topicClient) consume(group string) {
 		g.acking[e.ID] = cmp.Or(g.acking[e.ID], time.Now())
 	}
 	c.mu.Unlock()
-	_, _ = One(c, ack...) // after a failure, the jobs are redelivered
+	_, err := One(c, ack...) // after a failure, the jobs are redelivered
+	return err == nil
 }
