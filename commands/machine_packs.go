@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -74,7 +75,11 @@ func applyUnpack(m *Machine, args [][]byte) error {
 		return ErrSyntax
 	}
 	s, first, err := m.streamAndID(args)
-	if s != nil {
+	switch {
+	case s == nil:
+	case m.level >= feature.RepackKeepsSize:
+		s.UnpackWithinSize(first)
+	default:
 		s.Unpack(first)
 	}
 	return err
@@ -158,6 +163,7 @@ func applyRanges(add func(b *streams.PackBuilder, s *streams.Stream, from, to st
 			return err
 		}
 		b := streams.PackBuilder{BlockBytes: blockBytes, PackBytes: blocksPerPack * blockBytes, Number: m.packNumber(), MaxPacks: packsAtOnce}
+		b.WithinSize = m.level >= feature.RepackKeepsSize
 		for _, r := range ranges {
 			_, s, _ := m.applying(Request{DBIndex: r.DB}, nil).StreamForWrite([]byte(r.Name))
 			if s == nil {

@@ -317,6 +317,25 @@ func TestRedriveAllowsForSharedFieldNames(t *testing.T) {
 		ALL c => (3-0)`)
 }
 
+// The live jobs share a long field name with a deleted one.
+func TestMovingColdEntriesPushesOutNoJob(t *testing.T) {
+	name := strings.Repeat("n", 100)
+	for _, move := range []string{"repack 1000 0 jobs 0-0 9-0", "unpack 0 jobs 1-0"} {
+		m := queueWith(t, feature.Newest, "", "")
+		m.do("XADD", "jobs", "1", name, "secret")
+		m.do("XADD", "jobs", "2", "other", "v")
+		m.do("XADD", "jobs", "3", name, "v")
+		m.internal("offload 1000 0 jobs 0-0 9-0")
+		m.expect(t, "XDEL jobs 1\nXQ.SET jobs MAXBYTES 50\n~")
+		m.internal(move)
+		m.internal("tend 0 jobs")
+		m.expect(t, "ALL c => (2-0 3-0)")
+		if strings.Contains(m.do("DUMP", "jobs"), "secret") {
+			t.Errorf("%s has kept a deleted value", move)
+		}
+	}
+}
+
 func TestNoEvictDeletesOnlyFinishedJobs(t *testing.T) {
 	m := queueWith(t, feature.Newest, "DEADLETTER 1 {jobs}.dead", "")
 	m.expect(t, `XQ.SET jobs MAXLEN 2

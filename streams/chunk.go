@@ -138,14 +138,43 @@ func (c *chunk) needsCompaction() bool {
 // compact copies the live entries into a new buffer. The chunk keeps the IDs and counters of all entries that it ever held (invariant
 // 7). Each compaction at least halves the buffer, so all compactions together copy no more bytes than the chunk ever held.
 func (c *chunk) compact() {
+	old := c.reset()
+	c.copyLive(&old)
+}
+
+// compactWithinSize is like compact, but never increases entryBytes. If the live entries would grow without the field names of the
+// deleted first entry, that entry stays as a tombstone without values.
+func (c *chunk) compactWithinSize() {
 	old := *c
+	c.compact()
+	if c.entryBytes() <= old.entryBytes() {
+		return
+	}
+	first := old.entryAt(0)
+	names := old.appendFields(nil, first)
+	for i := 1; i < len(names); i += 2 {
+		names[i] = nil
+	}
+	c.reset()
+	c.write(first.id, names)
+	c.markDeleted(c.entryAt(0), 0)
+	c.copyLive(&old)
+}
+
+// reset gives the chunk an empty buffer with space for its live entries, and returns its previous state.
+func (c *chunk) reset() (old chunk) {
+	old = *c
 	c.buf = make([]byte, 0, len(old.buf)-old.deadBytes)
 	c.dead, c.count, c.live, c.deadBytes = nil, 0, 0, 0
+	return old
+}
+
+func (c *chunk) copyLive(from *chunk) {
 	var fields [][]byte
-	for i, off := 0, 0; off < len(old.buf); i++ {
-		e := old.entryAt(off)
-		if !old.isDead(i) {
-			fields = old.appendFields(fields[:0], e)
+	for i, off := 0, 0; off < len(from.buf); i++ {
+		e := from.entryAt(off)
+		if !from.isDead(i) {
+			fields = from.appendFields(fields[:0], e)
 			c.write(e.id, fields)
 		}
 		off = e.end

@@ -8,7 +8,7 @@
 // Consecutive sealed chunks can be grouped into packs (Stream.Pack), whose bytes can be offloaded to tiered storage (Pack.Shelve).
 // A stream has an index of its packs, with enough counters to compute lengths and to trim whole packs. Other calls load either the IDs
 // or the full entries of a pack. Entries removed after packing are recorded in a separate bitmap. Packing does not change any result,
-// except that EntryBytes may differ by the field names of one entry for each chunk that has lost entries.
+// except that EntryBytes may differ by the field names that the entries of a chunk shared with a deleted one.
 //
 // A PackBuilder creates shared packs instead. They consist of blocks, which may belong to different streams, and which are loaded
 // separately. To its stream, a block is like a small pack. A shared pack can also hold the last chunk of a stream. That closes the

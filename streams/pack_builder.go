@@ -14,6 +14,8 @@ type PackBuilder struct {
 	// Number is the number of the first pack. Further packs increment its Count. Pack number MaxPacks is never closed.
 	Number   PackNumber
 	MaxPacks int
+	// WithinSize makes Rewrite never increase EntryBytes.
+	WithinSize bool
 
 	packs []*Pack
 	run   []*chunk // a buffer
@@ -47,7 +49,7 @@ func (b *PackBuilder) Add(s *Stream, from, to ID) {
 // entries, and releases the old packs.
 func (b *PackBuilder) Rewrite(s *Stream, from, to ID) {
 	for _, r := range refsWithin(s, from, to) {
-		s.unpack(&r)
+		s.unpack(&r, b.WithinSize)
 	}
 	b.Add(s, from, to)
 }

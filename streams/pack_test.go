@@ -77,7 +77,12 @@ func (sh *fakeStore) shareSome(t *rapid.T, pairs []pair) {
 		from := rapid.SampledFrom([]streams.ID{streams.MinID, someID(t, p)}).Draw(t, "from")
 		to := rapid.SampledFrom([]streams.ID{streams.MaxID, someID(t, p)}).Draw(t, "to")
 		if rapid.Bool().Draw(t, "rewrite") {
+			before := p.stream.EntryBytes()
+			b.WithinSize = rapid.Bool().Draw(t, "within size")
 			b.Rewrite(p.stream, from, to)
+			if after := p.stream.EntryBytes(); b.WithinSize && after > before {
+				t.Fatalf("the entries have grown from %d to %d bytes", before, after)
+			}
 		} else {
 			b.Add(p.stream, from, to)
 		}

@@ -42,7 +42,12 @@ func (s *Stream) pack(run []*chunk, number PackNumber) *Pack {
 }
 
 // Unpack converts the pack that begins at first back into sealed chunks. It returns false if there is no such pack.
-func (s *Stream) Unpack(first ID) bool {
+func (s *Stream) Unpack(first ID) bool { return s.unpackFirst(first, false) }
+
+// UnpackWithinSize is like Unpack, but never increases EntryBytes.
+func (s *Stream) UnpackWithinSize(first ID) bool { return s.unpackFirst(first, true) }
+
+func (s *Stream) unpackFirst(first ID, withinSize bool) bool {
 	if s.packs == nil {
 		return false
 	}
@@ -50,12 +55,12 @@ func (s *Stream) Unpack(first ID) bool {
 	if p.first != first {
 		return false
 	}
-	s.unpack(&p)
+	s.unpack(&p, withinSize)
 	s.reopen()
 	return true
 }
 
-func (s *Stream) unpack(p *packRef) {
+func (s *Stream) unpack(p *packRef, withinSize bool) {
 	o := s.loadPack(p.target(), PackEntries)
 	s.removePack(p)
 	for i := range o.chunks {
@@ -65,10 +70,13 @@ func (s *Stream) unpack(p *packRef) {
 		}
 		c := *packed
 		c.opened, c.index, c.epoch = nil, 0, s.epoch
-		if c.live < c.count {
-			c.compact()
-		} else {
+		switch {
+		case c.live == c.count:
 			c.buf = slices.Clone(c.buf) // otherwise the chunk would pin the whole pack in memory
+		case withinSize:
+			c.compactWithinSize()
+		default:
+			c.compact()
 		}
 		s.insert(c)
 	}

@@ -91,7 +91,7 @@ func (s *Stream) reopen() {
 	case packed && p.pack.shared:
 		return
 	case packed:
-		s.unpack(&p)
+		s.unpack(&p, false)
 	}
 	if s.sealed == nil {
 		return

@@ -20,6 +20,7 @@ func VersionOf(level uint32) string {
 // The gated behaviors, by level. Each sentence is true from that level on.
 const (
 	Queues           = 2 // Groups can be work queues, and maintenance applies their settings.
+	Collections      = 2 // Keys can be hashes, lists, sets and sorted sets.
 	GroupCounters    = 2 // Groups count deliveries and acknowledgments.
 	ExactEntriesRead = 2 // A group's entries-read is derived from the stream where possible, and cannot be set above the entries added.
 	IDMPByClock      = 2 // IDMP records expire by the clock instead of by entry IDs.
@@ -84,13 +85,14 @@ const (
 	TermHistory       = 5 // The state includes the history of terms.
 	InheritedPins     = 5 // A partition that is split from a pinned one is pinned too.
 
-	ClockStep      = 6 // The log can step a partition's clock.
-	ZeroLimits     = 6 // MAXAGE 0 and MAXBYTES 0 need ACKED or FORCE, also in scripts and a logged XQ.ALTER.
-	MaxValues      = 6 // ORDERBY looks ahead only until enough values can deliver.
-	OrderedRereads = 6 // A reread with EXCLUSIVE keeps the order of the jobs in flight, which decides which one has failed.
-	SmallTail      = 6 // With stream-memory auto, only the tail of the streams stays in memory.
-	AlignedFrames  = 6 // Packs can have aligned frames and zstd.
-	ColdLimits     = 6 // Logged commands can read as many cold entries as reads can.
-	WholeBlockTrim = 6 // A trim with ~ removes only whole cold blocks.
-	ColdTrimmed    = 6 // A shard records the last cold entry that it has trimmed, not the ID below the next entry.
+	ClockStep       = 6 // The log can step a partition's clock.
+	ZeroLimits      = 6 // MAXAGE 0 and MAXBYTES 0 need ACKED or FORCE, also in scripts and a logged XQ.ALTER.
+	MaxValues       = 6 // ORDERBY looks ahead only until enough values can deliver.
+	OrderedRereads  = 6 // A reread with EXCLUSIVE keeps the order of the jobs in flight, which decides which one has failed.
+	SmallTail       = 6 // With stream-memory auto, only the tail of the streams stays in memory.
+	AlignedFrames   = 6 // Packs can have aligned frames and zstd.
+	ColdLimits      = 6 // Logged commands can read as many cold entries as reads can.
+	WholeBlockTrim  = 6 // A trim with ~ removes only whole cold blocks.
+	RepackKeepsSize = 6 // Rewriting or loading a pack never increases the size that MAXBYTES limits.
+	ColdTrimmed     = 6 // A shard records the last cold entry that it has trimmed, not the ID below the next entry.
 )
