@@ -37,7 +37,7 @@ func groupEngine(p groupPosition) engine {
 
 // waitForPending makes a blocked XREADGROUP also wake up for pending entries: with CLAIM, for entries that have been idle long enough,
 // and in a work queue, for entries that are due for redelivery. The caller has checked that there are none yet.
-func waitForPending(c *Call, o *readOptions, list []groupPosition, engineOf func(groupPosition) engine) {
+func waitForPending(c *Call, o *readOptions, list []groupPosition, choose func(groupPosition) engine) {
 	w := c.Wait
 	w.Addressed = true
 	for _, p := range list {
@@ -46,12 +46,12 @@ func waitForPending(c *Call, o *readOptions, list []groupPosition, engineOf func
 		if exclusive {
 			w.Exclusive, w.Member = true, string(o.consumer)
 		}
-		if p.g.Rules() == nil && !p.g.Policy().Queue() && !o.claim && p.g.Policy().LongestAway() == 0 {
+		if groupEngine(p) == (plainEngine{}) && !o.claim && p.g.Policy().LongestAway() == 0 {
 			continue
 		}
 		// An unowned entry counts as idle since the Unix epoch.
 		w.AcceptsReleased = w.AcceptsReleased || p.g.Policy().Queue() || o.claim && o.minIdle <= c.Now
-		at := engineOf(p).nextWork(c, *o, p)
+		at := choose(p).nextWork(c, *o, p)
 		if idleTimeout := p.g.Policy().LongestAway(); idleTimeout > 0 {
 			// A blocked consumer polls within half of the idle timeout. Each poll counts as activity, so the consumer is not deleted
 			// as idle.
