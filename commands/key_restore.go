@@ -38,29 +38,31 @@ var restore = Parsed(Command{
 	Keys:  OneKey(1, "OW", "update"),
 	Names: deadLetterStreamsOfDump, DeadLetterSource: restoredKeyIfDeadLetters,
 	Class: Log,
-	Forms: []Form{{Name: "RESTORE of this type of value", Level: 2, Is: func(args [][]byte) bool {
-		return len(args) > 3 && (keyspace.DumpNeedsLevel2(args[3]) || rdb.IsCollection(args[3]))
+	Forms: []Form{{Name: "RESTORE of this type of value", Level: feature.Collections, Is: func(args [][]byte) bool {
+		return len(args) > 3 && (keyspace.DumpLevel(args[3]) >= feature.Collections || rdb.IsCollection(args[3]))
 	}}, {Name: "RESTORE of a hash from before Redis 2.6", Level: feature.Commands030, Is: func(args [][]byte) bool {
 		return len(args) > 3 && isZipmap(args[3])
 	}}, {Name: "RESTORE of a Redis 8.6 payload", Level: feature.Commands030, Is: func(args [][]byte) bool {
 		return len(args) > 3 && rdb.IsNew(args[3])
 	}}, {Name: "RESTORE of a Redis 8.10 payload", Level: feature.RDB810, Is: func(args [][]byte) bool {
 		return len(args) > 3 && rdb.NeedsVersion15(args[3])
-	}}, {Name: "RESTORE of a stream with delivery rules", Level: feature.Rules, Is: func(args [][]byte) bool {
-		return len(args) > 3 && keyspace.DumpNeedsLevel4(args[3])
-	}}, {Name: "RESTORE of a work queue of version 0.5.0", Level: feature.UpgradedRules, Is: func(args [][]byte) bool {
-		return len(args) > 3 && keyspace.DumpNeedsLevel5(args[3])
-	}}, {Name: "RESTORE of a stream of version 0.6.0", Level: feature.ClockStep, Is: func(args [][]byte) bool {
-		return len(args) > 3 && keyspace.DumpNeedsLevel6(args[3])
-	}}},
+	}},
+		dumpForm("RESTORE of a stream with delivery rules", feature.Rules),
+		dumpForm("RESTORE of a work queue of version 0.5.0", feature.UpgradedRules),
+		dumpForm("RESTORE of a stream of version 0.6.0", feature.ClockStep),
+	},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
 	k, _ := c.QuietKey(c.DB, c.Args[1])
 	return k != nil && !o.replace
 })
 
+func dumpForm(name string, level uint32) Form {
+	return Form{Name: name, Level: level, Is: func(args [][]byte) bool { return len(args) > 3 && keyspace.DumpLevel(args[3]) >= level }}
+}
+
 // deadLetterStreamsOfDump returns the dead-letter streams of the groups in a dump.
 func deadLetterStreamsOfDump(args [][]byte, _ func([]byte) *keyspace.Key) [][]byte {
-	if !keyspace.DumpNeedsLevel2(args[3]) {
+	if keyspace.DumpLevel(args[3]) < feature.Queues {
 		return nil
 	}
 	value, err := keyspace.ParseDump(args[3])
@@ -161,8 +163,7 @@ func runRestore(c *Call, o restoreOptions) error {
 
 // parseDump is keyspace.ParseDump as in the version of the log's feature level.
 func parseDump(c *Call, payload []byte) (*keyspace.Dumped, error) {
-	if c.BelowLevel(feature.Rules) && keyspace.DumpNeedsLevel4(payload) || c.BelowLevel(feature.UpgradedRules) && keyspace.DumpNeedsLevel5(payload) ||
-		c.BelowLevel(feature.ClockStep) && keyspace.DumpNeedsLevel6(payload) {
+	if level := keyspace.DumpLevel(payload); level >= feature.Rules && c.BelowLevel(level) {
 		return nil, keyspace.ErrNotADump
 	}
 	return keyspace.ParseDump(payload)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // DUMP returns a value without its name, deadline and version, in this format:
@@ -25,13 +26,12 @@ const (
 	dumpMagic    = "MR"
 	dumpVersion  = 1
 	dumpWithIDMP = 2 // a stream with sections that version 1 does not have
-	dumpLevel2   = 3 // a value that requires feature level 2
-	dumpLevel4   = 4 // a value that requires feature level 4
-	dumpLevel5   = 5 // a value that requires feature level 5
-	dumpLevel6   = 6 // a value that requires feature level 6
 	dumpHead     = len(dumpMagic) + 1
 	dumpTail     = 8
 )
+
+// dumpLevels has the feature level of each version.
+var dumpLevels = []uint32{dumpVersion: feature.First, dumpWithIDMP: feature.First, 3: feature.Queues, 4: feature.Rules, 5: feature.UpgradedRules, 6: feature.ClockStep}
 
 var (
 	// ErrNotADump is returned by ParseDump for input in another format or version, and for corrupt input.
@@ -55,21 +55,9 @@ func (k *Key) WriteDump(w io.Writer) { k.writeDump(w, packsAsChunks) }
 func (k *Key) WriteLive(w io.Writer) { k.writeDump(w, compactedChunks) }
 
 func (k *Key) writeDump(w io.Writer, form chunkForm) {
-	version := byte(dumpVersion)
+	version := byte(slices.Index(dumpLevels, k.level()))
 	if k.stream() != nil && !k.stream().producers.Untouched() {
-		version = dumpWithIDMP
-	}
-	if k.needsLevel2() {
-		version = dumpLevel2
-	}
-	if k.needsLevel4() {
-		version = dumpLevel4
-	}
-	if k.needsLevel5() {
-		version = dumpLevel5
-	}
-	if k.needsLevel6() {
-		version = dumpLevel6
+		version = max(version, dumpWithIDMP)
 	}
 	p := dumpPacker{to: w}
 	p.write(append([]byte(dumpMagic), version))
@@ -82,43 +70,39 @@ func (k *Key) writeDump(w io.Writer, form chunkForm) {
 	p.write(binary.LittleEndian.AppendUint64(nil, p.sum))
 }
 
-// DumpNeedsLevel2 reports whether reading the dump requires a release that supports feature level 2.
-func DumpNeedsLevel2(b []byte) bool { return hasDumpVersion(b, dumpLevel2) || DumpNeedsLevel4(b) }
-
-// DumpNeedsLevel4 is like DumpNeedsLevel2.
-func DumpNeedsLevel4(b []byte) bool { return hasDumpVersion(b, dumpLevel4) || DumpNeedsLevel5(b) }
-
-// DumpNeedsLevel5 is like DumpNeedsLevel2.
-func DumpNeedsLevel5(b []byte) bool { return hasDumpVersion(b, dumpLevel5) || DumpNeedsLevel6(b) }
-
-// DumpNeedsLevel6 is like DumpNeedsLevel2.
-func DumpNeedsLevel6(b []byte) bool { return hasDumpVersion(b, dumpLevel6) }
-
-func hasDumpVersion(b []byte, version byte) bool {
-	return len(b) >= dumpHead && string(b[:len(dumpMagic)]) == dumpMagic && b[len(dumpMagic)] == version
+// DumpLevel returns the lowest feature level whose release can read a dump, or 0 if b is not a dump of a known version.
+func DumpLevel(b []byte) uint32 {
+	if len(b) < dumpHead || string(b[:len(dumpMagic)]) != dumpMagic || int(b[len(dumpMagic)]) >= len(dumpLevels) {
+		return 0
+	}
+	return dumpLevels[b[len(dumpMagic)]]
 }
 
-func (k *Key) groupsNeed(level uint32) bool {
-	return k.stream() != nil && slices.ContainsFunc(k.stream().groups, func(g *heldGroup) bool { return groups.Level(g.group) >= level })
+// level returns the lowest feature level whose release can read the value.
+func (k *Key) level() uint32 {
+	switch {
+	case k.stream() != nil:
+		return k.stream().level()
+	case k.kind.isCollection():
+		return feature.Collections
+	}
+	return feature.First
 }
 
-func (k *Key) needsLevel6() bool {
-	return k.groupsNeed(6) || k.stream() != nil && k.stream().producers.Late()
-}
-
-func (k *Key) needsLevel5() bool {
-	return k.groupsNeed(5) || k.stream() != nil && k.stream().scheduled.HasCron() || k.needsLevel6()
-}
-
-func (k *Key) needsLevel4() bool { return k.groupsNeed(4) || k.needsLevel5() }
-
-func (k *Key) needsLevel2() bool {
-	return k.kind.isCollection() || k.stream() != nil && k.stream().needsLevel2()
-}
-
-func (s *StreamValue) needsLevel2() bool {
-	return s.producers.Dated() || s.retention != nil || s.scheduled.Len() > 0 ||
-		slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return g.group.NeedsLevel2() })
+func (s *StreamValue) level() uint32 {
+	level := uint32(feature.First)
+	switch {
+	case s.producers.Late():
+		level = feature.ClockStep
+	case s.scheduled.HasCron():
+		level = feature.Cron
+	case s.producers.Dated() || s.retention != nil || s.scheduled.Len() > 0:
+		level = feature.Queues
+	}
+	for _, g := range s.groups {
+		level = max(level, groups.Level(g.group))
+	}
+	return level
 }
 
 // dumpPacker writes consecutive sections and computes their checksum.
@@ -151,8 +135,7 @@ func (d *Dumped) Stream() *StreamValue { return d.key.stream() }
 // valid value. It never panics.
 func ParseDump(b []byte) (*Dumped, error) {
 	end := len(b) - dumpTail
-	if end < dumpHead || string(b[:len(dumpMagic)]) != dumpMagic || b[len(dumpMagic)] > dumpLevel6 || b[len(dumpMagic)] < dumpVersion ||
-		crc64.Checksum(b[:end], dumpTable) != binary.LittleEndian.Uint64(b[end:]) {
+	if end < dumpHead || DumpLevel(b) == 0 || crc64.Checksum(b[:end], dumpTable) != binary.LittleEndian.Uint64(b[end:]) {
 		return nil, ErrNotADump
 	}
 	rs := restorer{st: New(1)}
@@ -169,11 +152,10 @@ func ParseDump(b []byte) (*Dumped, error) {
 	if err := rs.endKey(); err != nil || rs.key == nil {
 		return nil, rs.corrupt(sectionKey, errors.Join(errOrder, err))
 	}
-	if rs.key.needsLevel2() != DumpNeedsLevel2(b) || rs.key.needsLevel4() != DumpNeedsLevel4(b) || rs.key.needsLevel5() != DumpNeedsLevel5(b) ||
-		rs.key.needsLevel6() != DumpNeedsLevel6(b) {
+	if rs.key.level() != DumpLevel(b) {
 		return nil, rs.corrupt(sectionKey, errMalformed) // older releases also reject it
 	}
-	if DumpNeedsLevel4(b) { // a client may have altered the sub-queues
+	if DumpLevel(b) >= feature.Rules { // a client may have altered the sub-queues
 		for _, g := range rs.key.stream().groups {
 			if err := g.group.Check(); err != nil {
 				return nil, rs.corrupt(sectionKey, err)

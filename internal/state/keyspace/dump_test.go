@@ -65,7 +65,7 @@ func TestDumpFormat(t *testing.T) {
 	}
 	s.ProducersForWrite().RecordAt(idmp.NewPair(b("p"), b("ahead")), streams.ID{Ms: 1 << 62}, 9000)
 	d := keyOf(st, "s").AppendDump(nil)
-	if _, err := keyspace.ParseDump(d); err != nil || !keyspace.DumpNeedsLevel2(d) {
+	if _, err := keyspace.ParseDump(d); err != nil || keyspace.DumpLevel(d) != 2 {
 		t.Errorf("version %d of a dump with a time that 0.1.0 does not know: %v", d[2], err)
 	}
 	k := st.DB(0).PutString(b("k"), b("hi"))
@@ -208,7 +208,7 @@ func TestGoldenDumpWithCron(t *testing.T) {
 	v, err := keyspace.ParseDump(golden)
 	must.OK(t, err)
 	restored := keyspace.New(1).DB(0).PutDumped(b("jobs"), v, 0)
-	if !keyspace.DumpNeedsLevel5(golden) || string(k.AppendDump(nil)) != string(golden) || string(restored.AppendDump(nil)) != string(golden) {
+	if keyspace.DumpLevel(golden) != 5 || string(k.AppendDump(nil)) != string(golden) || string(restored.AppendDump(nil)) != string(golden) {
 		t.Errorf("dump %q, want %q", k.AppendDump(nil), golden)
 	}
 }
@@ -227,7 +227,7 @@ func TestGoldenDumpAfterClockStep(t *testing.T) {
 	must.OK(t, err)
 	v, err := keyspace.ParseDump(golden)
 	must.OK(t, err)
-	if !keyspace.DumpNeedsLevel6(golden) || string(k.AppendDump(nil)) != string(golden) || !v.Stream().Producers().Late() {
+	if keyspace.DumpLevel(golden) != 6 || string(k.AppendDump(nil)) != string(golden) || !v.Stream().Producers().Late() {
 		t.Errorf("dump %q, want %q", k.AppendDump(nil), golden)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/streams"
@@ -192,7 +193,7 @@ func (l *Loader) withZeroLimit(name string, set call) call {
 
 // fitDump is like fit for the dump of a stream. It calls measure only if the stream has a limit.
 func fitDump(name string, dump []byte, measure func(*keyspace.StreamValue) extent) (fitted []byte, notice string) {
-	if !keyspace.DumpNeedsLevel2(dump) { // it has no settings
+	if keyspace.DumpLevel(dump) < feature.Queues { // it has no settings
 		return dump, ""
 	}
 	value, err := keyspace.ParseDump(dump)
