@@ -191,6 +191,30 @@ func TestMonitoringRespondsDuringALongCommand(t *testing.T) {
 	n.shows(t, "/readyz", "(?s)^200.*a command or script")
 }
 
+func TestNodeWithoutAReplicaReportsWaitingWrites(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for several seconds")
+	t.Parallel()
+	leader, writer, worker := faultyCluster(t, defaultRouting)
+	leader.shows(t, "MILLRACE PLACE 1 "+leader.id(), "^OK") // it has the key a
+	waittest.Until(t, "the other nodes have no replica", func() bool {
+		return writer.partitions.Get(1) == nil && worker.partitions.Get(1) == nil
+	})
+	writer.shows(t, "XGROUP CREATE {a}s g $ MKSTREAM", "OK")
+	must.OK(t, dial(t, worker.process).send("XREADGROUP GROUP g c BLOCK 0 STREAMS {a}s >"))
+	must.OK(t, dial(t, worker.process).send("BLPOP {a}l 0"))
+	worker.shows(t, "INFO clients", "blocked_clients:2")
+
+	release := sync.OnceFunc(func() { close(leader.released) })
+	defer release()
+	must.OK(t, dial(t, writer.process).send("APPEND a 1"))
+	writer.shows(t, "/readyz?writes", "^503 .*writes have been waiting to commit")
+	writer.shows(t, "/readyz", "^200")
+	release()
+	writer.shows(t, "/readyz?writes", "^200 ready")
+	worker.shows(t, "/readyz?writes", "^200 ready")
+	worker.shows(t, "INFO clients", "blocked_clients:2")
+}
+
 func TestClusterReportsAStalledDisk(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "waits for several seconds")
 	t.Parallel()

@@ -67,6 +67,9 @@ func (h *Health) WritesAfter(silent time.Duration) overview.Writes {
 		f.FewDisks = f.FewDisks || o.NoSpace || pt.QuorumLowOnDisk()
 		f.Oldest = max(f.Oldest, o.Oldest)
 	}
+	for _, client := range h.o.Partitions.Forwarder.Clients() {
+		f.Oldest = max(f.Oldest, client.OldestWrite())
+	}
 	return overview.WritesOf(&f)
 }
 

@@ -57,6 +57,9 @@ type Client struct {
 	led      time.Time                      // when any server last reported a leader
 	current  clientSession
 	previous clientSession // the previous session, which still delivers notifications from before the current one began
+
+	timedOut      time.Time // when a write last timed out
+	timedOutIndex uint64    // the value of heard at that time
 }
 
 // call is a forwarded request that has no outcome yet.

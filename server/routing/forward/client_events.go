@@ -122,6 +122,9 @@ func (cl *Client) handle(d *decode.Reader, session uint64) {
 func (cl *Client) replied(c *call, o replication.Outcome, took time.Duration, replies [][]byte) {
 	cl.mu.Lock()
 	cl.dropLocked(c)
+	if o != replication.Ran && c.isTimeout(o, replies[len(replies)-1]) {
+		cl.noteTimeoutLocked(c)
+	}
 	if !cl.current.welcomed {
 		cl.ran = append(cl.ran, ranCall{c.number, keysOf(c.r)})
 	}

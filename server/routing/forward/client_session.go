@@ -238,6 +238,7 @@ func (cl *Client) giveUp(before time.Time) {
 	}
 	for _, c := range late {
 		cl.dropLocked(c)
+		cl.noteTimeoutLocked(c)
 	}
 	if len(cl.calls) == 0 {
 		cl.unsent = nil

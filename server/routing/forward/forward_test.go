@@ -27,6 +27,8 @@ type partition struct {
 	leader   atomic.Uint64
 	stuck    atomic.Bool // nothing commits, so no session begins
 	afterRun func()      // is called between running a command and sending its reply
+	answered atomic.Uint64
+	instead  func(*replication.Request) // if not nil, is called instead of running a command
 }
 
 // replica implements forward.Replica.
@@ -38,6 +40,10 @@ type replica struct {
 
 func (r *replica) Submit(requests []*replication.Request) {
 	for _, q := range requests {
+		if r.instead != nil {
+			r.instead(q)
+			continue
+		}
 		r.mu.Lock()
 		r.ran = append(r.ran, string(q.Args[1]))
 		r.kept = append(r.kept, replication.Kept{Number: q.Forwarded.Number, Outcome: replication.Ran, Replies: q.Args[1:2]})
@@ -67,11 +73,11 @@ func (r *replica) Current(node uint64) uint64 {
 func (r *replica) MissedReplies(_, heard uint64) ([]replication.Kept, uint64, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.kept[heard:], uint64(len(r.kept)), true
+	return r.kept[min(int(heard), len(r.kept)):], uint64(len(r.kept)), true
 }
 
 func (r *replica) Leader() (node, term uint64, known bool)     { return r.leader.Load(), 1, true }
-func (*replica) Answered() uint64                              { return 0 }
+func (r *replica) Answered() uint64                            { return r.answered.Load() }
 func (*replica) Slots() hashslot.Assignment                    { return hashslot.Assignment{Range: hashslot.All} }
 func (*replica) Accepts() bool                                 { return true }
 func (*replica) Prepare(*replication.Request, time.Time) error { return nil }
@@ -197,4 +203,63 @@ func TestTimeoutTellsOverloadFromALostQuorum(t *testing.T) {
 			}
 		})
 	}
+}
+
+func (w *world) wantOldestAfter(t *testing.T, wait, want time.Duration) {
+	t.Helper()
+	time.Sleep(wait)
+	synctest.Wait()
+	if got := w.client.OldestWrite(); got != want {
+		t.Errorf("the oldest write has waited for %s, want %s", got, want)
+	}
+}
+
+func TestOldestWriteCountsOnlyStalledWrites(t *testing.T) {
+	const timeout = 10 * time.Second
+	fail := func(after time.Duration, o replication.Outcome, reply []byte) func(*replication.Request) {
+		return func(q *replication.Request) {
+			time.AfterFunc(after, func() { q.To.Fill(o, reply) })
+		}
+	}
+	block := func(q *replication.Request) { q.To.(replication.WaitingReplier).Waiting(q.Args, time.Time{}) }
+	overloaded := fail(0, replication.NotRun, replication.ReplyTimedOut(true))
+	for name, c := range map[string]struct {
+		server                    func(*replication.Request)
+		wait, want, afterProgress time.Duration
+	}{
+		"committed":           {nil, time.Second, 0, 0},
+		"blocked on a key":    {block, time.Minute, 0, 0},
+		"not committed":       {func(*replication.Request) {}, 6 * time.Second, 6 * time.Second, 7 * time.Second},
+		"timed out":           {fail(timeout, replication.Uncertain, replication.ReplyUncertain()), timeout + time.Second, timeout, 0},
+		"reply lost":          {fail(0, replication.Uncertain, replication.ReplyUncertain()), time.Second, 0, 0},
+		"interrupted":         {fail(0, replication.NotRun, replication.ReplyInterrupted()), time.Second, 0, 0},
+		"overloaded":          {overloaded, time.Second, timeout, 0},
+		"overloaded long ago": {overloaded, time.Minute, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(t *testing.T, w *world) {
+				w.instead = c.server
+				w.submit("a")
+				w.wantOldestAfter(t, c.wait, c.want)
+				w.answered.Add(1)
+				w.wantOldestAfter(t, time.Second, c.afterProgress)
+			})
+		})
+	}
+}
+
+func TestOldestWriteCountsWhileNoSessionBegins(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		synctest.Wait()
+		w.stuck.Store(true)
+		w.client.Unlinked(2)
+		w.wantOldestAfter(t, time.Second, 0)
+		w.submit("a")
+		w.wantOldestAfter(t, 6*time.Second, 6*time.Second)
+		<-w.replies
+		w.wantOldestAfter(t, time.Second, 10*time.Second)
+		w.stuck.Store(false)
+		w.answered.Add(1)
+		w.wantOldestAfter(t, 4*time.Second, 0)
+	})
 }
