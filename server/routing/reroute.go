@@ -49,9 +49,17 @@ func (r *slotRouter) Uses(to Partition) bool {
 }
 
 // InTransit implements ClusterRouter.
-func (r *slotRouter) InTransit() (longest time.Duration) {
+func (r *slotRouter) InTransit() time.Duration { return r.longestPause(r.inTransit) }
+
+// Rerouting implements ClusterRouter.
+func (r *slotRouter) Rerouting() time.Duration {
+	return r.longestPause(func(p *route) bool { return p.paused.Load() })
+}
+
+// longestPause returns the age of the oldest pause among the routes for which paused returns true.
+func (r *slotRouter) longestPause(paused func(*route) bool) (longest time.Duration) {
 	for _, p := range r.table.Load().routes {
-		if r.inTransit(p) {
+		if paused(p) {
 			p.mu.Lock()
 			longest = max(longest, time.Since(p.since))
 			p.mu.Unlock()

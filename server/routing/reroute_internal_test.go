@@ -3,6 +3,8 @@ package routing
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
@@ -76,6 +78,30 @@ func TestOnlySlotsInTransitWaitForTheTarget(t *testing.T) {
 	if got := target.values(); !slices.Equal(got, []string{"returned", "held", "later"}) || !r.table.Load().stable() {
 		t.Errorf("after the import, the target received %q, and the table is stable: %t", got, r.table.Load().stable())
 	}
+}
+
+// A replica that was removed from its Raft group does not drain until its requests time out.
+func TestRouterReportsARouteThatDoesNotDrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		removed, remote := new(noting), new(noting)
+		routes := []Route{{ID: 0, Assignment: hashslot.Assignment{Range: hashslot.All}, To: removed}}
+		r := newSlotRouter(Options{Routes: func() []Route { return slices.Clone(routes) }, Flush: func() {}})
+		r.reroute()
+		time.Sleep(time.Minute)
+		routes[0].To = remote
+		r.reroute()
+		set(t, r, "k", "held")
+		time.Sleep(6 * time.Second)
+		if r.Rerouting() != 6*time.Second || r.InTransit() != 0 {
+			t.Errorf("rerouting for %s, in transit for %s", r.Rerouting(), r.InTransit())
+		}
+		removed.got[0].To.Fill(replication.Uncertain, nil)
+		r.reroute()
+		time.Sleep(time.Second)
+		if r.Rerouting() != 0 || len(remote.got) != 1 {
+			t.Errorf("after the drain: rerouting for %s, %d requests submitted", r.Rerouting(), len(remote.got))
+		}
+	})
 }
 
 func set(t *testing.T, r *slotRouter, key, value string) {

@@ -90,6 +90,8 @@ type ClusterRouter interface {
 	Uses(Partition) bool
 	// InTransit returns how long migrating slots have been waiting for their target, or 0.
 	InTransit() time.Duration
+	// Rerouting returns how long the requests for some slots have been held back for any reason, or 0.
+	Rerouting() time.Duration
 	// Broadcasting reports whether a write to all partitions has no reply yet. It may be in no partition's queue.
 	Broadcasting() bool
 	// AwaitVersion blocks until the router uses the given version of a partition's slots, or a later one.

@@ -60,6 +60,7 @@ func (h *Health) WritesAfter(silent time.Duration) overview.Writes {
 	if h.o.Membership != nil {
 		h.o.Membership.Observer.AddFacts(&f)
 		f.InTransit = h.o.Partitions.ClusterRouter.InTransit()
+		f.Rerouting = h.o.Partitions.ClusterRouter.Rerouting()
 	}
 	for _, pt := range h.o.Partitions.Serving() {
 		o := pt.Obstacles()

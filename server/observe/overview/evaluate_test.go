@@ -349,6 +349,9 @@ func TestHealthReportsMigrationsAndStandbyLag(t *testing.T) {
 	}{
 		{overview.Facts{InTransit: time.Second}, "Clients can write", true},
 		{overview.Facts{InTransit: time.Minute}, "stalled slot migration", true},
+		{overview.Facts{InTransit: time.Minute, Rerouting: time.Minute}, "stalled slot migration", true},
+		{overview.Facts{Rerouting: time.Second}, "Clients can write", true},
+		{overview.Facts{Rerouting: time.Minute}, "rerouting to another replica", true},
 		{overview.Facts{Standby: true, StandbyCatchesUp: true, StandbyLag: 5 * time.Minute}, "catching up, and is 5 minutes behind", false},
 		{overview.Facts{Standby: true, StandbyLag: 5 * time.Minute}, "5 minutes behind", true},
 	} {

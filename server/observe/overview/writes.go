@@ -84,6 +84,7 @@ type Facts struct {
 	Paused       string // time of day at which CLIENT PAUSE ends; empty if clients are not paused
 
 	InTransit        time.Duration // how long migrating slots have been waiting for their target
+	Rerouting        time.Duration // how long the router has been holding back the requests for some slots
 	StandbyLag       time.Duration
 	StandbyCatchesUp bool // it is replaying the archive, and has not reached its end yet
 }
@@ -156,6 +157,9 @@ func (f *Facts) status() (state WriteState, why, do string) {
 		return WritesWait, "writes have been waiting to commit for " + display.Age(f.Oldest), "Check the nodes for overload, the leader's disk, and the network between the nodes"
 	case f.InTransit >= lateAfter:
 		return WritesWait, "a stalled slot migration has blocked some keys for " + display.Age(f.InTransit), "Run millrace cluster status for the cause"
+	case f.Rerouting >= lateAfter:
+		return WritesWait, "rerouting to another replica or partition has blocked some keys for " + display.Age(f.Rerouting),
+			"Use another node, and check millrace cluster status"
 	case f.NoMemory:
 		return WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"
 	case f.Paused != "":
