@@ -220,3 +220,4 @@ func (f invalidateFunc) Invalidate(i *tracking.Invalidation) {
 }
 
 func (w webNode) Writes() overview.Writes { return w.n.collector.Health.Writes() }
+func (w webNode) Faults() overview.Faults { return w.n.collector.Faults() }

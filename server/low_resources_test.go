@@ -32,7 +32,7 @@ func TestNearlyFullDiskAndMemoryAreLogged(t *testing.T) {
 		return OpenFS(disk, testConfig(func(c *config.Config) { c.SnapshotLogBytes = 64 << 20 }), logger)
 	}).awaitReady(t)
 	c := dial(t, p)
-	if f := p.collector.Stats(stats.OfLog | stats.OfMemory); f.Log.DiskScarce || f.Memory.Scarce || count("nearly") > 0 {
+	if f := p.collector.Stats(stats.OfLog | stats.OfMemory); f.Log.DiskLow || f.Memory.Scarce || count("nearly") > 0 {
 		t.Errorf("at first: %+v, %+v", f.Log, f.Memory)
 	}
 	c.must(t, "SETRANGE large 50000000 x") // else a tenth of the memory is less than what comes and goes
@@ -41,6 +41,6 @@ func TestNearlyFullDiskAndMemoryAreLogged(t *testing.T) {
 		// Again and again, as the memory in use falls when the garbage of the command above is found.
 		c.must(t, fmt.Sprint("CONFIG SET maxmemory ", p.memory.Used()*105/100))
 		f := p.collector.Stats(stats.OfLog | stats.OfMemory)
-		return f.Log.DiskScarce && f.Memory.Scarce && count("disk is nearly full: free some space") == 1 && count("memory use is close to maxmemory") == 1
+		return f.Log.DiskLow && f.Memory.Scarce && count("disk is nearly full: free some space") == 1 && count("memory use is close to maxmemory") == 1
 	})
 }

@@ -44,6 +44,9 @@ func element(t reflect.Type) reflect.Type {
 
 // isText reports whether a type marshals itself as a string.
 func isText(t reflect.Type) bool {
+	if t.Kind() == reflect.Uint64 { // stats.IDTime marshals itself as a number
+		return false
+	}
 	return t.Implements(reflect.TypeFor[json.Marshaler]()) || t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
 

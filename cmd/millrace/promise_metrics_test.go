@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web"
 )
 
@@ -17,12 +18,14 @@ var labelName = regexp.MustCompile(`(\w+)="`)
 
 // metrics returns the /metrics output of a fully populated node, as one string per metric that starts with its name.
 func metrics() []string {
+	var faults overview.Faults
+	fill(reflect.ValueOf(&faults).Elem())
 	node := new(stats.Node)
 	fill(reflect.ValueOf(node).Elem())
 	node.Streams.Shown[1].Topic = &stats.Topic{Shards: 1, Found: make([]stats.Shard, 1)}
-	all := strings.Split(string(web.Metrics(node)), "# HELP ")[1:]
+	all := strings.Split(string(web.Metrics(node, faults)), "# HELP ")[1:]
 	node.Archive.Role = "follows" // a standby has metrics that other nodes lack
-	for i, metric := range strings.Split(string(web.Metrics(node)), "# HELP ")[1:] {
+	for i, metric := range strings.Split(string(web.Metrics(node, faults)), "# HELP ")[1:] {
 		if len(metric) > len(all[i]) {
 			all[i] = metric
 		}

@@ -123,7 +123,7 @@ func member() *stats.Node {
 		Memory: stats.Memory{
 			Used: 600 << 20, Peak: 800 << 20, Startup: 601, Dataset: 150 << 20, Limit: 3 << 30, Resident: 750 << 20, Allocated: 602, Mapped: 603, Machine: 4 << 40,
 		},
-		Log: stats.Log{Syncs: 701, Writes: 702, Written: 703, Segments: 704, Bytes: 705, Refuses: true},
+		Log: stats.Log{Syncs: 701, Writes: 702, Written: 703, Segments: 704, Bytes: 705, DiskStatus: stats.DiskStatus{Refuses: true}},
 		Backups: stats.Backups{
 			BackupStatus: stats.BackupStatus{Every: 6 * 3600, Last: started.Add(2 * time.Hour), File: "millrace-1.backup", Bytes: 811, Running: true, Failed: true},
 			Took:         812 * time.Second, Failures: 813,

@@ -1,7 +1,5 @@
 package stats
 
-import "time"
-
 // Replication is the node's role in Redis' terms: master or replica.
 type Replication struct {
 	Follows    bool   // the node presents itself as a replica to redirected clients
@@ -23,8 +21,7 @@ type Cluster struct {
 	Members, Leaders           int
 	Epoch, OwnEpoch            uint64 // OwnEpoch is the newest term in which this node leads
 
-	Nodes  []Member // including this node
-	Faults Faults
+	Nodes []Member // including this node
 
 	// Messages between nodes since startup. Dropped counts messages discarded because a queue was full.
 	Sent, Received, Dropped uint64
@@ -34,30 +31,6 @@ type Cluster struct {
 type Member struct {
 	Node   string // node ID
 	Linked bool   // the link to the node is up; always true for the reporting node
-}
-
-// Faults lists the faulty disks and links of a cluster, as one node sees them.
-type Faults struct {
-	Disks []DiskFault
-	Links []LinkFault
-}
-
-// NodeName is a node's ID and client address.
-type NodeName struct{ ID, Addr string }
-
-// DiskFault describes a node's disk.
-type DiskFault struct {
-	Node      NodeName
-	Condition string        // slow or stalled
-	Latency   time.Duration // of its latest or its unfinished log write
-}
-
-// LinkFault describes the link between two running nodes.
-type LinkFault struct {
-	From, To  NodeName
-	Condition string // broken, flapping or slow
-	OneWay    bool   // From cannot connect to To, but To can connect to From
-	RoundTrip time.Duration
 }
 
 // ReplicaMove describes replicas that are being rebalanced to other nodes.

@@ -8,15 +8,20 @@ type Log struct {
 	Written       uint64 // bytes
 	Segments      int    // number of segment files
 	Bytes         int64  // size of the log
-	Fsync         string // the fsync setting
-	Refuses       bool   // the log rejects writes because it is out of disk space
 	Loading       bool   // the node is starting, and does not serve clients yet
-	DiskFree      int64  // free bytes on the data directory's disk; -1 if unknown
-	DiskSize      int64  // size of that disk; 0 if unknown
-	DiskScarce    bool   // DiskFree may be too small for the next snapshot plus the log until then
+	DiskStatus
 
 	SyncTook   Histogram // latency of each sync
 	CommitTook Histogram // per batch, from submission to the log until all its requests are committed
+}
+
+// DiskStatus is the part of Log that the overview shows.
+type DiskStatus struct {
+	DiskFree int64  `json:"disk_free"`       // free bytes on the data directory's disk; -1 if unknown
+	DiskSize int64  `json:"disk_size"`       // 0 if unknown; version 0.2.0 does not report it
+	DiskLow  bool   `json:"disk_low"`        // DiskFree may be too small for the next snapshot plus the log until then
+	Refuses  bool   `json:"refuses_changes"` // the log rejects writes because it is out of disk space
+	Fsync    string `json:"fsync"`           // the fsync setting; empty if the node does not report it
 }
 
 // Snapshots describes the snapshots taken since startup.

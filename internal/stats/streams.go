@@ -1,9 +1,12 @@
 package stats
 
 import (
+	"encoding/json"
 	"math"
 	"strconv"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // Streams lists the streams that the node reports individually, from the partitions that it leads.
@@ -50,11 +53,25 @@ func (s *Stream) FullName() StreamName { return StreamName{s.Database, s.Name} }
 
 // DeadLetterStream is a stream that receives the entries that consumer groups have failed to process.
 type DeadLetterStream struct {
-	Database int
-	Stream   string
-	Length   uint64
-	Last     uint64 // millisecond part of the last entry's ID
-	Partial  bool   // it is a topic, and Length lacks a shard
+	Database int          `json:"database"`
+	Stream   display.Text `json:"stream"`
+	Length   uint64       `json:"length"`
+	Last     IDTime       `json:"last"`              // of the last entry
+	Partial  bool         `json:"partial,omitempty"` // it is a topic, and Length lacks a shard
+}
+
+// IDTime is the millisecond part of an ID. Released versions expect it unsigned in gob, and signed in JSON.
+type IDTime uint64
+
+// MarshalJSON implements json.Marshaler.
+func (t IDTime) MarshalJSON() ([]byte, error) { return json.Marshal(int64(t)) }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (t *IDTime) UnmarshalJSON(b []byte) error {
+	var signed int64
+	err := json.Unmarshal(b, &signed)
+	*t = IDTime(signed)
+	return err
 }
 
 // Group is a consumer group of a stream.
@@ -115,17 +132,17 @@ type Done struct {
 
 // Queue describes a group as a work queue.
 type Queue struct {
-	Settings []string // the group's XQ.SET options; empty for a plain group
-	InFlight int      // pending entries owned by a consumer
-	Held     int      // pending entries whose redelivery is delayed until a due time
-	Waiting  int      // pending entries that wait for another entry with the same value of ORDERBY
-	Blocked  bool     // the group lags because entries wait for their ORDERBY predecessor
+	Settings []string `json:"-"`                          // the group's XQ.SET options; empty for a plain group
+	InFlight int      `json:"in_flight"`                  // pending entries owned by a consumer
+	Held     int      `json:"held"`                       // pending entries whose redelivery is delayed until a due time
+	Waiting  int      `json:"waiting"`                    // pending entries that wait for another entry with the same value of ORDERBY
+	Blocked  bool     `json:"blocked_by_order,omitempty"` // the group lags because entries wait for their ORDERBY predecessor
 
-	LagBlocked int64 // the part of the lag that ORDERBY, KEYLIMIT or KEYRATE holds back
-	Parked     int   // pending entries that have failed permanently without a dead-letter stream
+	LagBlocked int64 `json:"lag_blocked"` // the part of the lag that ORDERBY, KEYLIMIT or KEYRATE holds back
+	Parked     int   `json:"parked"`      // pending entries that have failed permanently without a dead-letter stream
 
-	TimesOut bool    `json:",omitzero"` // entries keep outlasting ACKWAIT
-	Blocker  Blocker `json:",omitzero"` // the oldest one
+	TimesOut bool    `json:"times_out,omitempty"` // entries keep outlasting ACKWAIT
+	Blocker  Blocker `json:"blocker,omitzero"`    // the oldest one
 }
 
 // AckWait returns the ACKWAIT setting, or 0 for a plain group.

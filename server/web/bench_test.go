@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web"
 )
 
@@ -19,6 +20,6 @@ func BenchmarkMetrics(b *testing.B) {
 		})
 	}
 	for b.Loop() {
-		web.Metrics(&node)
+		web.Metrics(&node, overview.Faults{})
 	}
 }

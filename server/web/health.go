@@ -50,10 +50,10 @@ func serveReadyz(w http.ResponseWriter, r *http.Request, node host) {
 
 // ownDiskFault returns the warning about this node's disk, if any, in a form that any client may see.
 func ownDiskFault(node host) []string {
-	f := node.Stats(stats.OfServer | stats.OfCluster)
-	for _, d := range f.Cluster.Faults.Disks {
-		if d.Node.ID == f.Server.Node {
-			return []string{"This node has a " + d.Condition + " disk."}
+	f := node.Stats(stats.OfServer)
+	for _, d := range node.Faults().Disks {
+		if d.Node == f.Server.Node {
+			return []string{"This node has a " + string(d.Condition) + " disk."}
 		}
 	}
 	return nil

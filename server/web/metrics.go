@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 const all = stats.OfServer | stats.OfProcess | stats.OfCPU | stats.OfClients | stats.OfPubSub | stats.OfTracking | stats.OfTraffic |
@@ -35,7 +36,7 @@ func metrics(node Node, logger *slog.Logger) http.Handler {
 			logger.Warn("/metrics omits streams: the scraping user has no permission to read them", "code", "http-metrics-incomplete",
 				"user", cmp.Or(user, "default"), "streams", f.Streams.Unreadable, "missing-right", "%R~*")
 		}
-		p := Metrics(&f)
+		p := Metrics(&f, node.Faults())
 		mu.Unlock()
 		w.Header().Set("Content-Type", stats.ExpositionType)
 		_, _ = w.Write(p) // fails if the client has disconnected
@@ -59,9 +60,9 @@ func readable(s stats.Streams, mayRead func(key string) bool) stats.Streams {
 type page struct{ stats.Exposition }
 
 // Metrics renders the /metrics page from a node's statistics.
-func Metrics(f *stats.Node) []byte {
+func Metrics(f *stats.Node, faults overview.Faults) []byte {
 	var p page
-	p.node(f)
+	p.node(f, faults)
 	p.streams(&f.Streams)
 	return p.Exposition
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-func (p *page) node(f *stats.Node) {
+func (p *page) node(f *stats.Node, faults overview.Faults) {
 	writeMetrics(p, ofNode, []labeled[stats.Node]{{"", f}})
 	writeMetrics(p, ofInstance, []labeled[stats.Node]{{instance(f), f}})
 	writeMetrics(p, ofWrites, refusals(f))
 	writeMetrics(p, ofIdentity, []labeled[stats.Node]{{labels("cluster_id", f.Server.Cluster, "node_id", f.Server.Node), f}})
 	writeMetrics(p, ofMembers, withLabels(f.Cluster.Nodes, func(m *stats.Member) string { return labels("node_id", m.Node) }))
-	p.faults(&f.Cluster.Faults)
+	p.faults(faults)
 	p.histogram("millrace_sync_seconds", "Duration of write-ahead log fsyncs.", &f.Log.SyncTook)
 	p.histogram("millrace_commit_seconds", "Time from submitting a batch of writes to the log until it is committed.", &f.Log.CommitTook)
 	writeMetrics(p, ofCommands, withLabels(f.Commands, func(c *stats.Command) string { return labels("cmd", c.Name) }))
@@ -82,7 +82,7 @@ var ofNode = []metric[stats.Node]{
 	{"millrace_memory_nearly_full", "1 while less than 10% of maxmemory is free.", gauge, func(f *stats.Node) float64 { return oneIf(f.Memory.Scarce) }},
 
 	{"millrace_disk_free_bytes", "Free space on the data directory's disk; -1 if unknown.", gauge, func(f *stats.Node) float64 { return float64(f.Log.DiskFree) }},
-	{"millrace_disk_nearly_full", "1 while free disk space may be insufficient for the next snapshot and the log until then, or for another day of cold entries.", gauge, func(f *stats.Node) float64 { return oneIf(f.Log.DiskScarce) }},
+	{"millrace_disk_nearly_full", "1 while free disk space may be insufficient for the next snapshot and the log until then, or for another day of cold entries.", gauge, func(f *stats.Node) float64 { return oneIf(f.Log.DiskLow) }},
 	{"millrace_disk_stalled_seconds", "Age of the oldest unfinished disk operation on which writes depend.", gauge, func(f *stats.Node) float64 { return f.DiskStall.Seconds() }},
 	{"millrace_command_running_seconds", "Time for which a command or script has been blocking a partition.", gauge, func(f *stats.Node) float64 { return f.Running.Seconds() }},
 	{"millrace_log_bytes", "Size of the write-ahead log on disk.", gauge, func(f *stats.Node) float64 { return float64(f.Log.Bytes) }},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/api"
 	"github.com/millrace-io/millrace/server/web/console"
 	"github.com/millrace-io/millrace/server/web/loopback"
@@ -21,6 +22,8 @@ type Node interface {
 	api.Node
 	// Stats collects the node's statistics. It may be called only while the node is serving clients.
 	Stats(stats.Kinds) *stats.Node
+	// Faults returns the faulty disks and links of the cluster.
+	Faults() overview.Faults
 	// MaxClients returns the maximum number of concurrent clients.
 	MaxClients() int
 	// MayRead returns a function that reports whether a client may read a key. user is the client's login name, and certified is the

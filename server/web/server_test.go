@@ -42,6 +42,7 @@ func (f *fake) Serves() bool                              { return f.serves }
 func (f *fake) Stats(stats.Kinds) *stats.Node             { return &f.f }
 func (f *fake) MayRead(string, string) func(string) bool  { return func(string) bool { return true } }
 func (f *fake) Writes() overview.Writes                   { return f.writes }
+func (f *fake) Faults() overview.Faults                   { return overview.Faults{} }
 func (f *fake) MaxClients() int                           { return 16 }
 func (f *fake) WantsCertificate() bool                    { return false }
 func (f *fake) UserChanges() uint64                       { return 0 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/top"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -19,9 +20,9 @@ func shop() *overview.Report {
 	r := &overview.Report{
 		At: noon, InAll: 212,
 		Nodes: []overview.Node{
-			{ID: "a1", Addr: "10.0.0.1:6379", Self: true, State: "up", Since: noon.Add(-41 * 24 * time.Hour), Version: "1.4.2", Known: true, DiskFree: 412e9, Memory: 7.1e9, MaxMemory: 16e9, Synced: 0.0012, Clients: 31, Writes: overview.Writes{State: overview.WritesReady}},
+			{ID: "a1", Addr: "10.0.0.1:6379", Self: true, State: "up", Since: noon.Add(-41 * 24 * time.Hour), Version: "1.4.2", Known: true, DiskStatus: stats.DiskStatus{DiskFree: 412e9}, Memory: 7.1e9, MaxMemory: 16e9, Synced: 0.0012, Clients: 31, Writes: overview.Writes{State: overview.WritesReady}},
 			{ID: "b2", Addr: "10.0.0.2:6379", State: "down", Since: noon.Add(-5 * time.Minute), Version: "1.4.2"},
-			{ID: "c3", Addr: "10.0.0.3:6379", State: "up", Since: noon.Add(-2 * time.Hour), Version: "1.4.2", Known: true, DiskFree: 398e9, Memory: 7.2e9, MaxMemory: 16e9, Synced: 0.0014, Clients: 27, Writes: overview.Writes{State: overview.WritesReady}},
+			{ID: "c3", Addr: "10.0.0.3:6379", State: "up", Since: noon.Add(-2 * time.Hour), Version: "1.4.2", Known: true, DiskStatus: stats.DiskStatus{DiskFree: 398e9}, Memory: 7.2e9, MaxMemory: 16e9, Synced: 0.0014, Clients: 27, Writes: overview.Writes{State: overview.WritesReady}},
 		},
 		Leaders: []overview.Leader{{Partition: 0, Node: "a1", Behind: map[string]uint64{"a1": 0, "c3": 0}}, {Partition: 1, Node: "a1", Behind: map[string]uint64{"a1": 0, "c3": 0}}},
 		Streams: []overview.Stream{
@@ -81,7 +82,7 @@ func TestText(t *testing.T) {
 }
 
 func TestNewNodeHasNoTableOfStreams(t *testing.T) {
-	r := &overview.Report{At: noon, Standalone: true, Open: true, Nodes: []overview.Node{{Addr: "127.0.0.1:6379", State: "up", Since: noon.Add(-time.Minute), Version: "1.4.2", Known: true, DiskFree: 412e9, Memory: 31e6, MaxMemory: 2.1e9, Fsync: "everysec", Writes: overview.Writes{State: overview.WritesReady}}}}
+	r := &overview.Report{At: noon, Standalone: true, Open: true, Nodes: []overview.Node{{Addr: "127.0.0.1:6379", State: "up", Since: noon.Add(-time.Minute), Version: "1.4.2", Known: true, DiskStatus: stats.DiskStatus{DiskFree: 412e9, Fsync: "everysec"}, Memory: 31e6, MaxMemory: 2.1e9, Writes: overview.Writes{State: overview.WritesReady}}}}
 	r.Evaluate()
 	const want = `Ready: no streams yet.
 standalone node · no password · 2026-12-20 12:00:00

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/cluster/fitness"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -18,11 +17,11 @@ import (
 const linksJudgedWithin = 8 * time.Second
 
 // Faults returns the faulty disks and links of the whole cluster. It never blocks.
-func (ob *Observer) Faults() stats.Faults {
+func (ob *Observer) Faults() overview.Faults {
 	return faultsOf(ob.m.Cluster.Monitor.Assessment(), ob.Topology())
 }
 
-func faultsOf(a fitness.Assessment, t *commands.Topology) (f stats.Faults) {
+func faultsOf(a fitness.Assessment, t *commands.Topology) (f overview.Faults) {
 	if t == nil {
 		return f
 	}
@@ -37,7 +36,8 @@ func faultsOf(a fitness.Assessment, t *commands.Topology) (f stats.Faults) {
 	slices.SortFunc(nodes, func(a, b commands.ClusterNode) int { return cmp.Compare(a.ID, b.ID) })
 	for i, n := range nodes {
 		if d := a.Nodes[uint64(n.ID)]; d.Disk.IsFault() {
-			f.Disks = append(f.Disks, stats.DiskFault{Node: nameOf(&n), Condition: string(d.Disk), Latency: max(d.Latency, d.Pending)})
+			fault := overview.DiskFault{Condition: d.Disk, Latency: max(d.Latency, d.Pending).Seconds()}
+			f.Disks = append(f.Disks, overview.FaultyDisk{Node: n.ID.String(), Addr: n.Client.String(), DiskFault: fault})
 		}
 		for _, peer := range nodes[i+1:] {
 			l := a.Links[fitness.PairOf(uint64(n.ID), uint64(peer.ID))]
@@ -45,25 +45,23 @@ func faultsOf(a fitness.Assessment, t *commands.Topology) (f stats.Faults) {
 				l.Condition = fitness.Broken
 			}
 			if l.Condition.IsFault() {
-				f.Links = append(f.Links, linkFault(l, nameOf(&n), nameOf(&peer)))
+				f.Links = append(f.Links, linkFault(l, &n, &peer))
 			}
 		}
 	}
 	return f
 }
 
-func nameOf(n *commands.ClusterNode) stats.NodeName {
-	return stats.NodeName{ID: n.ID.String(), Addr: n.Client.String()}
-}
-
 // linkFault describes the link between a and b, of which a has the lower ID.
-func linkFault(l fitness.Link, a, b stats.NodeName) stats.LinkFault {
-	f := stats.LinkFault{From: a, To: b, Condition: string(l.Condition), RoundTrip: l.RoundTrip}
-	f.OneWay = l.Condition == fitness.Broken && l.FromA != l.FromB
-	if f.OneWay && l.FromA {
-		f.From, f.To = b, a
+func linkFault(l fitness.Link, a, b *commands.ClusterNode) overview.LinkFault {
+	oneWay := l.Condition == fitness.Broken && l.FromA != l.FromB
+	if oneWay && l.FromA {
+		a, b = b, a
 	}
-	return f
+	return overview.LinkFault{
+		From: a.ID.String(), FromAddr: a.Client.String(), To: b.ID.String(), ToAddr: b.Client.String(),
+		Condition: l.Condition, OneWay: oneWay, RoundTrip: l.RoundTrip.Seconds(),
+	}
 }
 
 // describeFaults adds the assessment to a report that already lists the nodes and the leaders.
@@ -122,8 +120,8 @@ func (ob *Observer) AddFacts(f *overview.Facts) {
 		return
 	}
 	for _, l := range ob.Faults().Links {
-		from, to := l.From.ID == t.Self.String(), l.To.ID == t.Self.String()
-		if l.Condition != string(fitness.Broken) || !from && !to {
+		from, to := l.From == t.Self.String(), l.To == t.Self.String()
+		if l.Condition != fitness.Broken || !from && !to {
 			continue
 		}
 		if from || !l.OneWay {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -50,7 +51,7 @@ type space struct {
 func spaceOf(l *Loader) *space {
 	s := new(space)
 	if l.xq().Report(&s.report, "OVERVIEW") != nil || len(s.report.Nodes) == 0 {
-		s.report = overview.Report{Nodes: []overview.Node{{Known: true, DiskFree: -1}}}
+		s.report = overview.Report{Nodes: []overview.Node{{Known: true, DiskStatus: stats.DiskStatus{DiskFree: -1}}}}
 	}
 	if fields, err := infoOf(l.do("INFO", "memory", "persistence")); err == nil { // the overview can be a second old
 		own := &s.report.Nodes[0]

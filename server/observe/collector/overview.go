@@ -80,7 +80,7 @@ func (c *Collector) makeOverview() *overview.Report {
 	if c.o.Membership == nil {
 		self := c.OwnOverview()
 		r.Nodes = []overview.Node{self}
-		r.SetFaults(c.faults())
+		r.SetFaults(c.Faults())
 		for i := range c.o.Partitions.All() {
 			r.Leaders = append(r.Leaders, overview.Leader{Partition: i, Node: self.ID, Behind: map[string]uint64{}})
 		}
@@ -97,8 +97,7 @@ func (c *Collector) OwnOverview() overview.Node {
 	f := c.Stats(stats.OfMemory | stats.OfLog | stats.OfBackups | stats.OfArchive | stats.OfPacks | stats.OfPartitions | stats.OfClients)
 	o := overview.Node{
 		State: "up", Known: true, Since: c.o.Started, Version: release.Version, CertEnds: c.o.Certs.Expires(),
-		DiskFree: f.Log.DiskFree, DiskSize: f.Log.DiskSize, DiskLow: f.Log.DiskScarce, Refuses: f.Log.Refuses,
-		Fsync: f.Log.Fsync, Synced: f.Log.SyncTook.Quantile(0.99), SaveFailed: c.o.Partitions.Snapshotter.Stats().Failed,
+		DiskStatus: f.Log.DiskStatus, Synced: f.Log.SyncTook.Quantile(0.99), SaveFailed: c.o.Partitions.Snapshotter.Stats().Failed,
 		Memory: f.Memory.Used, MaxMemory: f.Memory.Limit, MemoryLow: f.Memory.Scarce,
 		Differing: f.Total().Differing, Unsaved: f.Total().Unsaved, Clients: f.Clients.Connected,
 		Backups: f.Backups.BackupStatus, Archive: f.Archive.ArchiveStatus, ColdEntries: f.Packs.ColdEntries, Clocks: f.Clocks,

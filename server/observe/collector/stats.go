@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/internal/release"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/cluster/fitness"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // Stats collects the node's statistics for INFO and other commands. It holds each lock only briefly, and reads per-key data
@@ -44,7 +45,6 @@ func (c *Collector) Stats(of stats.Kinds) *stats.Node {
 	gather(stats.OfStreams, func() { f.Streams = l.streams.Get(c.Streams.streamMetrics, l.blocked) })
 	gather(stats.OfReplication, func() { f.Replication = control.ReplicationStats(c.o.Cluster) })
 	gather(stats.OfCluster, func() { f.Cluster = control.ClusterStats(c.o.Cluster) })
-	gather(stats.OfCluster, func() { f.Cluster.Faults = c.faults() })
 	gather(stats.OfWrites, func() { f.Writes = string(c.Health.Writes().State) })
 	f.DiskStall, f.Running = c.o.Disk.StalledFor(), c.o.Partitions.Stats.Running()
 	return f
@@ -76,14 +76,14 @@ func (c *Collector) serverStats() stats.Server {
 	}
 }
 
-// faults returns the cluster's assessment, or the stalled disk of a standalone node.
-func (c *Collector) faults() (f stats.Faults) {
+// Faults returns the cluster's assessment, or the stalled disk of a standalone node.
+func (c *Collector) Faults() (f overview.Faults) {
 	if c.o.Membership != nil {
 		return c.o.Membership.Observer.Faults()
 	}
 	if stall := c.o.Disk.StalledFor(); stall >= StalledAfter {
-		self := stats.NodeName{ID: c.o.ID, Addr: c.o.Addr()}
-		f.Disks = []stats.DiskFault{{Node: self, Condition: string(fitness.Stalled), Latency: stall}}
+		fault := overview.DiskFault{Condition: fitness.Stalled, Latency: stall.Seconds()}
+		f.Disks = []overview.FaultyDisk{{Node: c.o.ID, Addr: c.o.Addr(), DiskFault: fault}}
 	}
 	return f
 }
@@ -123,8 +123,11 @@ func (c *Collector) memoryStats() stats.Memory {
 func (c *Collector) logStats() stats.Log {
 	s, space := c.o.Disk.Log.Stats(), c.o.Disk.Space()
 	return stats.Log{
-		Syncs: s.Syncs, Writes: s.Writes, Written: s.Bytes, Segments: s.Segments, Bytes: s.LogBytes, Fsync: string(c.o.Live.Config().Fsync),
-		Refuses: space.Full || c.o.Disk.Low(), Loading: !c.o.Serves(), DiskFree: space.Free, DiskSize: space.Size, DiskScarce: c.Health.space.is(),
+		Syncs: s.Syncs, Writes: s.Writes, Written: s.Bytes, Segments: s.Segments, Bytes: s.LogBytes, Loading: !c.o.Serves(),
+		DiskStatus: stats.DiskStatus{
+			DiskFree: space.Free, DiskSize: space.Size, DiskLow: c.Health.space.is(),
+			Refuses: space.Full || c.o.Disk.Low(), Fsync: string(c.o.Live.Config().Fsync),
+		},
 		SyncTook: c.o.Diagnostics.Syncs.Stats(), CommitTook: c.o.Diagnostics.Commits.Stats(),
 	}
 }

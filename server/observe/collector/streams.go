@@ -34,11 +34,11 @@ func (c *Streams) streams(o stats.StreamOptions, withWarnings bool) (r overview.
 		q.Options.Skip, q.Options.Most = 0, o.Skip+o.Most
 	}
 	answers, err := c.askViews(q, others)
-	var deadLetters []stats.DeadLetterStream
+	r.DeadLetters = []stats.DeadLetterStream{} // not null in JSON
 	var parts []stats.Streams
 	for _, a := range answers {
 		parts = append(parts, a.Streams)
-		deadLetters = append(deadLetters, a.Letters...)
+		r.DeadLetters = append(r.DeadLetters, a.Letters...)
 		r.GroupWarnings = append(r.GroupWarnings, a.Warnings...)
 		r.FutureStreams = append(r.FutureStreams, a.Future...)
 	}
@@ -48,12 +48,11 @@ func (c *Streams) streams(o stats.StreamOptions, withWarnings bool) (r overview.
 	if merges {
 		topics := streamstats.WholeTopics(c.topicParts(answers), o.By, err == nil)
 		if withWarnings {
-			deadLetters = append(deadLetters, streamstats.DeadLetterTopics(topics)...)
+			r.DeadLetters = append(r.DeadLetters, streamstats.DeadLetterTopics(topics)...)
 		}
 		f = streamstats.MergeStreams(append(parts, stats.Streams{Shown: topics}), o)
-		slices.SortStableFunc(deadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
+		slices.SortStableFunc(r.DeadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
 	}
-	r.DeadLetters = overview.DeadLetterStreamsOf(deadLetters)
 	r.Streams, r.InAll = make([]overview.Stream, len(f.Shown)), len(f.Shown)+f.NotShown
 	for i := range f.Shown {
 		r.Streams[i] = overview.StreamOf(&f.Shown[i], mayLag)

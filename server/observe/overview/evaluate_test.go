@@ -239,7 +239,7 @@ func findingsText(r *overview.Report) string {
 
 // deadLetters adds dead letters to the shop, the newest of which has the given age.
 func deadLetters(r *overview.Report, ago time.Duration) {
-	r.DeadLetters = []overview.DeadLetterStream{{Stream: "dead", Length: 17, Last: noon.Add(-ago).UnixMilli()}}
+	r.DeadLetters = []stats.DeadLetterStream{{Stream: "dead", Length: 17, Last: stats.IDTime(noon.Add(-ago).UnixMilli())}}
 }
 
 func TestHeadline(t *testing.T) {

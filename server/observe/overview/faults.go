@@ -4,9 +4,20 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/cluster/fitness"
 )
+
+// Faults lists the faulty disks and links of a cluster, as one node sees them.
+type Faults struct {
+	Disks []FaultyDisk
+	Links []LinkFault
+}
+
+// FaultyDisk is a fault with the ID and the client address of its node.
+type FaultyDisk struct {
+	Node, Addr string
+	DiskFault
+}
 
 // DiskFault describes a disk that is slow or stalled. It is zero for a healthy disk.
 type DiskFault struct {
@@ -21,18 +32,18 @@ type LinkFault struct {
 	Condition fitness.Condition `json:"condition"`
 	OneWay    bool              `json:"one_way"` // From cannot connect to To, but To can connect to From
 	RoundTrip float64           `json:"round_trip_seconds,omitempty"`
+
+	FromAddr, ToAddr string `json:"-"` // client addresses, for the metrics
 }
 
 // SetFaults records the faulty disks and links of the report's nodes.
-func (r *Report) SetFaults(f stats.Faults) {
+func (r *Report) SetFaults(f Faults) {
 	for _, d := range f.Disks {
-		if n := r.node(d.Node.ID); n != nil {
-			n.DiskFault = DiskFault{fitness.Condition(d.Condition), d.Latency.Seconds()}
+		if n := r.node(d.Node); n != nil {
+			n.DiskFault = d.DiskFault
 		}
 	}
-	for _, l := range f.Links {
-		r.LinkFaults = append(r.LinkFaults, LinkFault{l.From.ID, l.To.ID, fitness.Condition(l.Condition), l.OneWay, l.RoundTrip.Seconds()})
-	}
+	r.LinkFaults = append(r.LinkFaults, f.Links...)
 }
 
 // unresponsive is the condition of a link that has failed a test, but is not known to be broken.

@@ -22,10 +22,9 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 		g := &f.Shown[i]
 		s.Groups[i] = Group{
 			Name: display.Text(g.Name), Lag: g.Lag, Pending: g.Pending, Behind: g.Behind.Seconds(), Stuck: g.Stuck.Seconds(), Late: g.Late,
-			Repeated: g.Repeated.ID, Times: g.Repeated.Times, Backlog: g.Backlog(), LagBlocked: g.Queue.LagBlocked, Parked: g.Queue.Parked,
-			Settings: texts(g.Queue.Settings), InFlight: g.Queue.InFlight, Held: g.Queue.Held, Waiting: g.Queue.Waiting, Blocked: g.Queue.Blocked, Dead: g.Done.Dead,
+			Repeated: g.Repeated.ID, Times: g.Repeated.Times, Backlog: g.Backlog(),
+			Queue: g.Queue, Settings: texts(g.Queue.Settings), AckWait: g.Queue.AckWait().Seconds(), Dead: g.Done.Dead,
 			Rules: g.Rules, InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)), Shards: g.Shards,
-			AckWait: g.Queue.AckWait().Seconds(), TimesOut: g.Queue.TimesOut, Blocker: g.Queue.Blocker,
 		}
 		for j, c := range g.Shown {
 			working := c.Pending > 0 && c.Idle <= g.Queue.AckWait()

@@ -1,6 +1,7 @@
 package overview_test
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -23,5 +24,17 @@ func TestWorkerIsActiveWithinAckWait(t *testing.T) {
 		if !strings.Contains(cause, "2-0, in flight at ann") {
 			t.Errorf("the blocking job is not named: %s", cause)
 		}
+	}
+}
+
+func TestDeadLetterTimeIsSignedInJSON(t *testing.T) {
+	const want = `{"database":0,"stream":"s","length":0,"last":-9223372036854775808}`
+	sent := stats.DeadLetterStream{Stream: "s", Last: 1 << 63}
+	if got, err := json.Marshal(sent); string(got) != want {
+		t.Errorf("encoded as %s, error %v", got, err)
+	}
+	var got stats.DeadLetterStream
+	if err := json.Unmarshal([]byte(want), &got); got != sent {
+		t.Errorf("decoded as %+v, error %v", got, err)
 	}
 }

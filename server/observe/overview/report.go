@@ -29,9 +29,9 @@ type Report struct {
 	// Unsharded lists the numbers of the unsharded databases.
 	Unsharded []int `json:"unsharded_databases,omitempty"`
 	// DeadLetters lists the streams with dead letters, most recent first.
-	DeadLetters []DeadLetterStream `json:"dead_letters"`
-	History     History            `json:"history"`
-	LinkFaults  []LinkFault        `json:"link_faults,omitempty"`
+	DeadLetters []stats.DeadLetterStream `json:"dead_letters"`
+	History     History                  `json:"history"`
+	LinkFaults  []LinkFault              `json:"link_faults,omitempty"`
 	// GroupWarnings lists the first groups that have parked entries or need a higher feature level, and streams with a zero limit.
 	GroupWarnings []stats.GroupWarning `json:"group_warnings,omitempty"`
 	// FutureStreams lists some of the streams whose IDs are ahead of the clock.
@@ -57,18 +57,14 @@ type Node struct {
 
 	Level uint32 `json:"level,omitempty"` // the feature level in effect; not reported before version 0.6.0
 
-	DiskFree  int64  `json:"disk_free"` // -1 if unknown
-	DiskSize  int64  `json:"disk_size"` // 0 if unknown; version 0.2.0 does not report it
-	DiskLow   bool   `json:"disk_low"`
+	stats.DiskStatus
 	Memory    int64  `json:"memory"`
 	MaxMemory int64  `json:"max_memory"`
 	MemoryLow bool   `json:"memory_low"`
-	Refuses   bool   `json:"refuses_changes"` // the node rejects writes because its log is out of disk space
-	Writes    Writes `json:"writes"`          // whether clients can write; not reported by version 0.2.0
+	Writes    Writes `json:"writes"` // whether clients can write; not reported by version 0.2.0
 	// RefusedSince is when the node started refusing writes. It is zero if the node accepts writes or, like version 0.2.0, does not
 	// report the time.
 	RefusedSince time.Time           `json:"writes_refused_since,omitzero"`
-	Fsync        string              `json:"fsync"` // the fsync setting; empty if the node does not report it
 	Differing    int                 `json:"replicas_differing"`
 	SaveFailed   bool                `json:"snapshot_failed"`
 	Unsaved      uint64              `json:"unsaved_entries"` // log entries to replay at the next start
@@ -177,21 +173,13 @@ type Group struct {
 	Consumers []Consumer `json:"consumers"`
 	InAll     int        `json:"consumers_in_all"`
 
-	Settings []display.Text `json:"settings"`                   // the group's XQ.SET options; empty for a plain group
-	InFlight int            `json:"in_flight"`                  // pending entries owned by a consumer
-	Held     int            `json:"held"`                       // pending entries whose redelivery is delayed until a due time
-	Waiting  int            `json:"waiting"`                    // pending entries that wait for another entry with the same value of ORDERBY
-	Blocked  bool           `json:"blocked_by_order,omitempty"` // the group lags because entries wait for their ORDERBY predecessor
-	Dead     uint64         `json:"dead_letters"`               // entries dead-lettered since the group was created
+	stats.Queue
+	// Settings and AckWait replace those of Queue, which JSON omits.
+	Settings []display.Text `json:"settings"` // the group's XQ.SET options; empty for a plain group
+	AckWait  float64        `json:"ack_wait_seconds,omitempty"`
+	Dead     uint64         `json:"dead_letters"` // entries dead-lettered since the group was created
 	Rules    stats.Rules    `json:"rules,omitzero"`
-
-	Backlog    int64 `json:"backlog"`     // entries that need a consumer now, or have one
-	LagBlocked int64 `json:"lag_blocked"` // the part of Lag that ORDERBY, KEYLIMIT or KEYRATE holds back
-	Parked     int   `json:"parked"`      // pending entries that have failed permanently
-
-	AckWait  float64       `json:"ack_wait_seconds,omitempty"`
-	TimesOut bool          `json:"times_out,omitempty"` // jobs keep outlasting ACKWAIT
-	Blocker  stats.Blocker `json:"blocker,omitzero"`    // the oldest one
+	Backlog  int64          `json:"backlog"` // entries that need a consumer now, or have one
 
 	Shards []stats.GroupShard `json:"shards,omitempty"` // only if a single topic was requested
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -26,7 +27,7 @@ func clusterOf(members ...member) *overview.Report {
 	l := overview.Leader{Behind: map[string]uint64{}}
 	r := &overview.Report{At: noon, InAll: 1}
 	for _, m := range members {
-		r.Nodes = append(r.Nodes, overview.Node{ID: m.id, Addr: m.id + ":1", State: m.state, Refuses: m.full})
+		r.Nodes = append(r.Nodes, overview.Node{ID: m.id, Addr: m.id + ":1", State: m.state, DiskStatus: stats.DiskStatus{Refuses: m.full}})
 		if m.state != "joining" {
 			l.Voters = append(l.Voters, m.id)
 		}

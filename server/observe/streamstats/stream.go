@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/streams"
@@ -250,7 +251,9 @@ func (vs Views) DeadLetters(o stats.StreamOptions) (all []stats.DeadLetterStream
 	for _, t := range vs.subtrees(&o) {
 		for _, dead := range t.deadLetters {
 			if s := t.in.find(dead.name); s != nil {
-				all = append(all, stats.DeadLetterStream{Database: t.in.db, Stream: dead.name, Length: s.Len(), Last: dead.value})
+				all = append(all, stats.DeadLetterStream{
+					Database: t.in.db, Stream: display.Text(dead.name), Length: s.Len(), Last: stats.IDTime(dead.value),
+				})
 			}
 		}
 	}
@@ -268,7 +271,9 @@ func DeadLetterTopics(topics []stats.Stream) []stats.DeadLetterStream {
 	var all []stats.DeadLetterStream
 	for i := range topics {
 		if f := &topics[i]; f.Length > 0 && targets[f.FullName()] {
-			all = append(all, stats.DeadLetterStream{Database: f.Database, Stream: f.Name, Length: f.Length, Last: f.Last, Partial: f.Topic.Missing() > 0})
+			all = append(all, stats.DeadLetterStream{
+				Database: f.Database, Stream: display.Text(f.Name), Length: f.Length, Last: stats.IDTime(f.Last), Partial: f.Topic.Missing() > 0,
+			})
 		}
 	}
 	return newestDeadLetters(all)

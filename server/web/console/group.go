@@ -91,7 +91,7 @@ func (r *request) groupDay(p subject, now *overview.Group) []trend {
 func lagsInDelivery(g *overview.Group) bool { return g.Late && g.Behind >= 1 }
 
 // Policy returns the group's work queue settings and entry counts.
-func (page *groupPage) Policy() queue { return page.Queue(*page.Group) }
+func (page *groupPage) Policy() queue { return page.subject.Queue(*page.Group) }
 
 // Obstacle explains why the group delivers nothing now, unless the warning already does.
 func (page *groupPage) Obstacle() string {
