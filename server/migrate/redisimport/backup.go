@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/backup/merged"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/xq"
@@ -66,8 +67,8 @@ func (l *Loader) checkLayout(t *merged.Topic, imported []*merged.Topic) error {
 // sendsDeadLetters reports whether a group in a reply of XQ.INFO has this dead-letter topic.
 func sendsDeadLetters(info any, to string) bool {
 	return slices.ContainsFunc(xq.InfoOf(info).Groups, func(g xq.Group) bool {
-		i := slices.Index(g.Settings, "DEADLETTER")
-		return i >= 0 && i+2 < len(g.Settings) && g.Settings[i+2] == to
+		values, _ := queueopts.Get(g.Settings, "DEADLETTER")
+		return len(values) == 2 && values[1] == to
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -143,10 +144,11 @@ func raise(limit, refuse *int64, size int64) {
 // retentionIn returns the size limits among the valid options of an XQ.SET for a stream.
 func retentionIn(options []string) *keyspace.Retention {
 	r := &keyspace.Retention{MaxLen: keyspace.Unlimited, MaxBytes: keyspace.Unlimited}
-	for at, word := range options {
-		r.Acked = r.Acked || strings.EqualFold(word, "ACKED")
-		if i := slices.Index(sizeOptions, strings.ToUpper(word)); i >= 0 {
-			*sizeLimits(r)[i], _ = strconv.ParseInt(options[at+1], 10, 64)
+	for _, option := range queueopts.Split(options) {
+		token := queueopts.Describe(option[0]).Token
+		r.Acked = r.Acked || token == "ACKED"
+		if i := slices.Index(sizeOptions, token); i >= 0 {
+			*sizeLimits(r)[i], _ = strconv.ParseInt(option[1], 10, 64)
 		}
 	}
 	return r
@@ -157,9 +159,9 @@ func fitOptions(name string, options []string, extents ...extent) (fitted []stri
 	r := retentionIn(options)
 	notice = fit(name, r, extents...)
 	fitted = slices.Clone(options)
-	for at, word := range options {
-		if i := slices.Index(sizeOptions, strings.ToUpper(word)); i >= 0 {
-			fitted[at+1] = fmt.Sprint(*sizeLimits(r)[i])
+	for _, option := range queueopts.Split(fitted) {
+		if i := slices.Index(sizeOptions, queueopts.Describe(option[0]).Token); i >= 0 {
+			option[1] = fmt.Sprint(*sizeLimits(r)[i])
 		}
 	}
 	return fitted, notice
