@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -50,22 +51,22 @@ func (w *worker) protocol() protocol {
 // sendHeartbeats renews the leases, and follows changes of the group's settings.
 func (w *worker) sendHeartbeats(ctx context.Context) {
 	var warn sync.Once
-	for client.Sleep(ctx, min(cmp.Or(w.rules.Load().ackWait, w.ClaimAfter)/4, 2*time.Second)) {
+	for syncx.Sleep(ctx, min(cmp.Or(w.rules.Load().ackWait, w.ClaimAfter)/4, 2*time.Second)) {
 		_ = w.loadRules(ctx) // the next read reports a deleted group
 		jobs := w.heldJobs()
 		if len(jobs) == 0 {
 			continue
 		}
-		ids := make([]any, len(jobs))
+		ids := make([]string, len(jobs))
 		for i, j := range jobs {
 			ids[i] = j.ID.String()
 		}
-		owned, err := w.protocol().touch(ctx, ids)
+		lost, err := w.protocol().touch(ctx, ids)
 		if err != nil && ctx.Err() == nil {
 			warn.Do(func() { w.notify("Warning: a heartbeat failed, so long jobs can run twice: %v", err) })
 		}
 		for i, j := range jobs {
-			if err == nil && !slices.Contains(owned, ids[i]) {
+			if err == nil && slices.Contains(lost, ids[i]) {
 				j.cancel(errLost)
 			}
 		}

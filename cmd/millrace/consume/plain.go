@@ -66,31 +66,33 @@ func (g *plainGroup) claim(ctx context.Context, n int) ([]client.Entry, error) {
 	return claimed, nil
 }
 
-// owned returns the IDs that no other consumer has claimed, because XCLAIM would take them back.
-func (g *plainGroup) owned(ctx context.Context, s *client.Session, ids ...any) (owned []any, _ error) {
-	for _, id := range ids {
-		found, err := s.Pending(ctx, g.Stream, g.Group, id, id, 1, g.Consumer)
-		if err != nil {
-			return nil, err
-		}
-		if len(found) > 0 {
-			owned = append(owned, id)
-		}
-	}
-	return owned, nil
+// owns reports whether no other consumer has claimed an entry, because XCLAIM would take it back.
+func (g *plainGroup) owns(ctx context.Context, s *client.Session, id string) (bool, error) {
+	found, err := s.Pending(ctx, g.Stream, g.Group, id, id, 1, g.Consumer)
+	return len(found) > 0, err
 }
 
-func (g *plainGroup) touch(ctx context.Context, ids []any) ([]any, error) {
-	owned, err := g.owned(ctx, g.heartbeats, ids...)
+func (g *plainGroup) touch(ctx context.Context, ids []string) (lost []string, _ error) {
+	var owned []any
+	for _, id := range ids {
+		switch owns, err := g.owns(ctx, g.heartbeats, id); {
+		case err != nil:
+			return nil, err
+		case owns:
+			owned = append(owned, id)
+		default:
+			lost = append(lost, id)
+		}
+	}
 	if len(owned) == 0 {
-		return nil, err
+		return lost, nil
 	}
 	args := slices.Concat([]any{"XCLAIM", g.Stream, g.Group, g.Consumer, 0}, owned, []any{"JUSTID"})
-	return owned, g.heartbeats.Do(ctx, args...).Err()
+	return lost, g.heartbeats.Do(ctx, args...).Err()
 }
 
 func (g *plainGroup) giveBack(ctx context.Context, e *client.Entry, f *Failure) error {
-	if owned, err := g.owned(ctx, g.results, e.ID); len(owned) == 0 {
+	if owns, err := g.owns(ctx, g.results, e.ID.String()); err != nil || !owns {
 		return err
 	}
 	idle, deliveries := g.ClaimAfter, e.Attempt

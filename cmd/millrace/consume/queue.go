@@ -2,7 +2,6 @@ package consume
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
@@ -26,20 +25,12 @@ func (w *worker) readGroup(ctx context.Context, n int, options ...any) ([]client
 	return client.EntriesOfRead(reply), nil
 }
 
-func (q queue) touch(ctx context.Context, ids []any) (owned []any, err error) {
-	lost, err := q.heartbeats.XQ(ctx).Touch(q.jobs(ids...))
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(slices.Clone(ids), func(id any) bool { return slices.Contains(lost, fmt.Sprint(id)) }), nil
+func (q queue) touch(ctx context.Context, ids []string) ([]string, error) {
+	return q.heartbeats.XQ(ctx).Touch(q.jobs(ids...))
 }
 
-func (q queue) jobs(ids ...any) xq.Jobs {
-	j := xq.Jobs{Stream: q.Stream, Group: q.Group, Consumer: q.Consumer}
-	for _, id := range ids {
-		j.IDs = append(j.IDs, fmt.Sprint(id))
-	}
-	return j
+func (q queue) jobs(ids ...string) xq.Jobs {
+	return xq.Jobs{Stream: q.Stream, Group: q.Group, Consumer: q.Consumer, IDs: ids}
 }
 
 func (q queue) giveBack(ctx context.Context, e *client.Entry, f *Failure) error {
@@ -47,6 +38,6 @@ func (q queue) giveBack(ctx context.Context, e *client.Entry, f *Failure) error 
 	if f != nil {
 		failure = xq.Failure{Failed: true, Fatal: f.Fatal, Error: f.Text}
 	}
-	_, err := q.results.XQ(ctx).Nack(q.jobs(e.ID), failure)
+	_, err := q.results.XQ(ctx).Nack(q.jobs(e.ID.String()), failure)
 	return err
 }

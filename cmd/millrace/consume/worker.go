@@ -53,8 +53,8 @@ type Options struct {
 type protocol interface {
 	// read returns up to n jobs. One goroutine calls it.
 	read(ctx context.Context, n int) ([]client.Entry, error)
-	// touch extends the leases of the jobs that the consumer still owns, and returns their IDs.
-	touch(ctx context.Context, ids []any) (owned []any, err error)
+	// touch extends the leases of the jobs that the consumer still owns, and returns the other IDs.
+	touch(ctx context.Context, ids []string) (lost []string, err error)
 	// giveBack returns a job to the group. Without a failure, the attempt does not count.
 	giveBack(ctx context.Context, e *client.Entry, f *Failure) error
 }
