@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 func newClusterStatus() *cobra.Command {
@@ -65,17 +66,7 @@ type clusterStatus struct {
 
 // nodeStatus is a row of MILLRACE NODES.
 type nodeStatus struct {
-	ID          string  `json:"id"`
-	State       string  `json:"state"`
-	ClusterAddr string  `json:"cluster_addr"`
-	ClientAddr  string  `json:"client_addr"`
-	Self        bool    `json:"self"`
-	Voter       bool    `json:"voter"`
-	Leads       numbers `json:"leads"`
-	Lag         numbers `json:"lag"`
-	Version     string  `json:"version"`
-	Level       int     `json:"level"`
-	Knows       int     `json:"knows"`
+	xq.Node
 	// Without describes the impact of this node being down. It is nil if the queried node does not report it.
 	Without *overview.Without `json:"without"`
 	// These fields are as in overview.Node.
@@ -87,22 +78,6 @@ type nodeStatus struct {
 	cutOff bool // it is running, but has a broken link
 }
 
-func nodeStatusOf(f redisconn.Fields) nodeStatus {
-	return nodeStatus{
-		ID:          f.Text("id"),
-		State:       f.Text("state"),
-		ClusterAddr: knownAddress(f.Text("cluster-addr")),
-		ClientAddr:  knownAddress(f.Text("client-addr")),
-		Self:        f.Int("self") != 0,
-		Voter:       f.Int("voter") != 0,
-		Leads:       numbersOf(f.Slice("leads")),
-		Lag:         numbersOf(f.Slice("lag")),
-		Version:     f.Text("version"),
-		Level:       int(f.Int("level")),
-		Knows:       int(f.Int("knows")),
-	}
-}
-
 // knownAddress returns "" for an address without a host: the node was removed, or has not yet
 // served clients.
 func knownAddress(addr string) string {
@@ -112,21 +87,8 @@ func knownAddress(addr string) string {
 	return addr
 }
 
-// numbers is a list of numbers in which nil means unknown.
-type numbers []*int64
-
-func numbersOf(elements []any) numbers {
-	list := make(numbers, len(elements))
-	for i, element := range elements {
-		if n, known := element.(int64); known {
-			list[i] = &n
-		}
-	}
-	return list
-}
-
-// String lists the numbers, with ? for an unknown one.
-func (n numbers) String() string {
+// formatNumbers lists the numbers, with ? for an unknown one.
+func formatNumbers(n []*int64) string {
 	words := make([]string, len(n))
 	for i, number := range n {
 		words[i] = "?"
@@ -138,17 +100,14 @@ func (n numbers) String() string {
 }
 
 func readClusterStatus(c *redisconn.Conn) (*clusterStatus, error) {
-	reply, err := call(c, "nodes").Slice()
+	nodes, err := xq.NodesOf(call(c, "nodes"))
 	if err != nil {
 		return nil, err
 	}
-	s := &clusterStatus{Nodes: make([]nodeStatus, len(reply))}
-	for i := range reply {
-		pairs, err := redisconn.Value(reply[i]).Slice()
-		if err != nil {
-			return nil, fmt.Errorf("parse the reply: %w", err)
-		}
-		s.Nodes[i] = nodeStatusOf(redisconn.FieldsOf(pairs))
+	s := &clusterStatus{Nodes: make([]nodeStatus, len(nodes))}
+	for i, n := range nodes {
+		n.ClusterAddr, n.ClientAddr = knownAddress(n.ClusterAddr), knownAddress(n.ClientAddr)
+		s.Nodes[i].Node = n
 	}
 	levels := redisconn.FieldsOf(call(c, "level").Val()) // version 0.1.0 lacks this command, and has only one feature level
 	s.Level = int(levels.Int("level"))
@@ -229,7 +188,7 @@ func (s *clusterStatus) String() string {
 			votes = "learner"
 		}
 		fmt.Fprintf(t, "%s%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s%s\n",
-			n.ID, self, n.state(), orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), n.lag(), orDash(n.Version), n.levels(), s.writesWithout(n), s.zoneCell(n.Zone))
+			n.ID, self, n.state(), orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(formatNumbers(n.Leads)), n.lag(), orDash(n.Version), n.levels(), s.writesWithout(n), s.zoneCell(n.Zone))
 	}
 	t.Flush()
 	if s.showPartitions {
@@ -286,7 +245,7 @@ func (n *nodeStatus) lag() string {
 	if n.State == "removed" {
 		return "-"
 	}
-	return orDash(n.Lag.String())
+	return orDash(formatNumbers(n.Lag))
 }
 
 // orDash returns a dash for an empty string, which means none or unknown.

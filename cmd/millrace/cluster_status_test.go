@@ -7,10 +7,11 @@ import (
 
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 func TestUpgradeFailsAtANodeOfAnOlderVersion(t *testing.T) {
-	older, newer := nodeStatus{ID: "a1", Self: true, Version: "0.3.0", Knows: 3}, nodeStatus{ID: "b2", State: "up", Knows: 4}
+	older, newer := nodeStatus{Node: xq.Node{ID: "a1", Self: true, Version: "0.3.0", Knows: 3}}, nodeStatus{Node: xq.Node{ID: "b2", State: "up", Knows: 4}}
 	s := clusterStatus{Nodes: []nodeStatus{older, newer}}
 	if err := s.checkSameVersion(); err == nil || !strings.Contains(err.Error(), "node a1 still runs version 0.3.0") {
 		t.Errorf("with a newer member: %v", err)
@@ -36,7 +37,7 @@ func TestStatusNamesFaults(t *testing.T) {
 		LinkFaults: []overview.LinkFault{{From: "b", To: "a", Condition: "broken", OneWay: true}},
 	}
 	r.Evaluate()
-	s := clusterStatus{Nodes: []nodeStatus{{ID: "b"}, {ID: "a"}}}
+	s := clusterStatus{Nodes: []nodeStatus{{Node: xq.Node{ID: "b"}}, {Node: xq.Node{ID: "a"}}}}
 	s.addFaults(&r)
 	for _, want := range []string{"The link from b:1 to a:1 is broken.", "Node b:1 has a slow disk: a read or write takes 400 ms.", "Node b:1 leads no partition"} {
 		if !strings.Contains(s.String(), want) {
@@ -49,7 +50,7 @@ func TestStatusNamesFaults(t *testing.T) {
 }
 
 func TestStatusShowsZonesAndUnfinishedRemovals(t *testing.T) {
-	s := clusterStatus{Nodes: []nodeStatus{{ID: "a", State: "down"}}}
+	s := clusterStatus{Nodes: []nodeStatus{{Node: xq.Node{ID: "a", State: "down"}}}}
 	s.addFaults(&overview.Report{Nodes: []overview.Node{{ID: "a", Zone: "eu-1", Leaving: true}}})
 	for _, want := range []string{"ZONE\n", "eu-1\n", "down,leaving"} {
 		if !strings.Contains(s.String(), want) {
@@ -59,7 +60,7 @@ func TestStatusShowsZonesAndUnfinishedRemovals(t *testing.T) {
 }
 
 func TestStatusTellsUnreachableFromDownAndRemoved(t *testing.T) {
-	s := clusterStatus{Nodes: []nodeStatus{{ID: "b", State: "down"}, {ID: "c", State: "down"}, {ID: "d", State: "removed", Lag: numbers{nil}}}}
+	s := clusterStatus{Nodes: []nodeStatus{{Node: xq.Node{ID: "b", State: "down"}}, {Node: xq.Node{ID: "c", State: "down"}}, {Node: xq.Node{ID: "d", State: "removed", Lag: []*int64{nil}}}}}
 	s.addFaults(&overview.Report{LinkFaults: []overview.LinkFault{{From: "a", To: "b", Condition: "broken"}}})
 	table := strings.Join(strings.Fields(s.String()), " ")
 	if !strings.Contains(table, "b unreachable") || !strings.Contains(table, "c down") || strings.Contains(table, "?") {
@@ -70,8 +71,8 @@ func TestStatusTellsUnreachableFromDownAndRemoved(t *testing.T) {
 func TestNodesAreNamedAsTheyArePrinted(t *testing.T) {
 	status := func() (*clusterStatus, error) {
 		return &clusterStatus{Nodes: []nodeStatus{
-			{ID: "a", ClientAddr: "a:1", ClusterAddr: "a:2"}, {ID: "old", ClientAddr: "a:1", State: "removed"},
-			{ID: "b", ClientAddr: "b:1"}, {ID: "lost", ClientAddr: "b:1"},
+			{Node: xq.Node{ID: "a", ClientAddr: "a:1", ClusterAddr: "a:2"}}, {Node: xq.Node{ID: "old", ClientAddr: "a:1", State: "removed"}},
+			{Node: xq.Node{ID: "b", ClientAddr: "b:1"}}, {Node: xq.Node{ID: "lost", ClientAddr: "b:1"}},
 		}}, nil
 	}
 	for args, want := range map[string]string{"0 b* a:1 a:2": "[0 b a a]", "b:1": "2 nodes have", "c:1": "0 nodes have"} {

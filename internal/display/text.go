@@ -12,6 +12,15 @@ import (
 // Text is a client-chosen name, which may contain any bytes. In JSON it is a string, or {"base64": "..."} if it is not valid UTF-8.
 type Text string
 
+// Texts converts a list of names. The result is never nil, so it is not null in JSON.
+func Texts[T ~string](words []T) []Text {
+	all := make([]Text, len(words))
+	for i, word := range words {
+		all[i] = Text(word)
+	}
+	return all
+}
+
 // MarshalJSON implements json.Marshaler.
 func (t Text) MarshalJSON() ([]byte, error) {
 	if utf8.ValidString(string(t)) {

@@ -95,3 +95,12 @@ func (h hook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessP
 		return h.socket.afterCommand(next(ctx, cmds))
 	}
 }
+
+// Args converts texts to arguments of a command.
+func Args[T ~string](texts []T) []any {
+	args := make([]any, len(texts))
+	for i, text := range texts {
+		args[i] = string(text)
+	}
+	return args
+}

@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"encoding/json"
 	"net"
 	"net/http"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // serveHealthz serves /healthz. Supervisors restart a node that fails this check, and a restart helps only if the node hangs.
@@ -80,12 +80,8 @@ func findings(node host, r *http.Request) []string {
 		return nil
 	}
 	c.Redis.SetTimeout(findingsTimeout)
-	text, err := c.Redis.Do(ctx, "MILLRACE", "OVERVIEW").Text()
-	if err != nil {
-		return nil
-	}
 	report := &overview.Report{}
-	if json.Unmarshal([]byte(text), report) != nil {
+	if xq.On(ctx, c.Redis).Report(report, "OVERVIEW") != nil {
 		return nil
 	}
 	return report.Lines()

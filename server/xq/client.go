@@ -1,6 +1,7 @@
 package xq
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 
@@ -15,6 +16,11 @@ type Client struct {
 	Do func(args ...any) *redis.Cmd
 	// Once runs a command that must not be applied twice. It is needed only if Do retries.
 	Once func(args ...any) *redis.Cmd
+}
+
+// On returns a client for a single connection.
+func On(ctx context.Context, conn *redisconn.Conn) Client {
+	return Client{Do: func(args ...any) *redis.Cmd { return conn.Do(ctx, args...) }}
 }
 
 func (c Client) once(args ...any) *redis.Cmd {

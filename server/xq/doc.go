@@ -2,7 +2,7 @@
 // their RESP2 replies, also those of older nodes. The caller supplies the connection, and package
 // errcode recognizes the errors.
 //
-// A command that a caller composes from user input, such as XQ.ALTER, or that only one caller sends, needs no method.
+// A command that only one caller sends, or that the console shows as text before sending it, needs no method.
 //
 // A result is the zero value if the server replies with an error.
 //

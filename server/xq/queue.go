@@ -1,5 +1,20 @@
 package xq
 
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+)
+
+// Alter sets and turns off options of XQ.SET. target is a stream, optionally followed by GROUP and a name.
+func (c Client) Alter(target, set, unset []any) error {
+	args := slices.Concat([]any{"XQ.ALTER"}, target, set)
+	if len(unset) > 0 {
+		args = append(append(args, "UNSET"), unset...)
+	}
+	return c.Do(args...).Err()
+}
+
 // Pause stops the deliveries of a group until Resume.
 func (c Client) Pause(stream, group string) error { return c.Do("XQ.PAUSE", stream, group).Err() }
 
@@ -50,11 +65,8 @@ func (c Client) Nack(j Jobs, f Failure) (lost []string, _ error) {
 
 // forJobs runs a command that replies with a number for each ID, and returns the IDs with a negative one.
 func (c Client) forJobs(args []any, ids []string, options ...any) (lost []string, _ error) {
-	args = append(args, "IDS", len(ids))
-	for _, id := range ids {
-		args = append(args, id)
-	}
-	states, err := c.Do(append(args, options...)...).Int64Slice()
+	args = slices.Concat(args, []any{"IDS", len(ids)}, redisconn.Args(ids), options)
+	states, err := c.Do(args...).Int64Slice()
 	for i, state := range states {
 		if state < 0 && i < len(ids) {
 			lost = append(lost, ids[i])

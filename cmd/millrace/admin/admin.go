@@ -83,10 +83,10 @@ func (a *Admin) addSettings(ctx context.Context, s *overview.Stream) error {
 	if errcode.IsUnknown(err) {
 		return nil
 	}
-	s.Settings, s.Scheduled = texts(info.Settings), int(info.Scheduled)
+	s.Settings, s.Scheduled = display.Texts(info.Settings), int(info.Scheduled)
 	for _, group := range info.Groups {
 		if g := findGroup(s, group.Name); g != nil {
-			g.Settings, g.Rules.Paused = texts(group.Settings), group.Paused
+			g.Settings, g.Rules.Paused = display.Texts(group.Settings), group.Paused
 		}
 	}
 	if info.Layout.Shards == 0 {
@@ -125,7 +125,7 @@ func (a *Admin) describeQueue(ctx context.Context, stream, group string) (*overv
 		return nil, err
 	}
 	return &overview.Group{
-		Name: display.Text(group), Lag: g.Lag, Pending: int(g.Pending), InAll: int(g.Consumers), Settings: texts(g.Settings),
+		Name: display.Text(group), Lag: g.Lag, Pending: int(g.Pending), InAll: int(g.Consumers), Settings: display.Texts(g.Settings),
 	}, nil
 }
 
@@ -156,12 +156,4 @@ func between(stream string, after, last streams.ID) client.Range {
 		return client.Range{Stream: stream}
 	}
 	return client.Range{Stream: stream, From: from, To: last}
-}
-
-func texts[T ~string](words []T) []display.Text {
-	all := make([]display.Text, len(words))
-	for i, word := range words {
-		all[i] = display.Text(word)
-	}
-	return all
 }

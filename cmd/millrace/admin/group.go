@@ -26,7 +26,7 @@ type Group struct {
 }
 
 func groupOf(g *overview.Group) Group {
-	info := Group{Name: g.Name, Lag: int(g.Lag), Pending: g.Pending, Consumers: g.InAll, Paused: g.Rules.Paused, Settings: texts(g.Settings)}
+	info := Group{Name: g.Name, Lag: int(g.Lag), Pending: g.Pending, Consumers: g.InAll, Paused: g.Rules.Paused, Settings: display.Texts(g.Settings)}
 	if g.Late {
 		info.Warning = display.Text("This group " + g.Why() + ". " + g.Cause(time.Now()))
 	}

@@ -22,7 +22,7 @@ func (a *Admin) checkNewStream(ctx context.Context, name string, isTopic bool, s
 	if err := cmp.Or(checkZeroLimits(nil, settings.Set), settings.check(isTopic, name)); err != nil {
 		return err
 	}
-	return unlessMissing(a.alter(ctx, settings, name))
+	return unlessMissing(a.sendChange(ctx, settings, name))
 }
 
 // checkNewGroup rejects settings before their group is created. A worker may not delete it afterwards.
@@ -35,7 +35,11 @@ func (a *Admin) checkNewGroup(ctx context.Context, stream, group string, setting
 	if err != nil && !errcode.Is(err, errcode.CrossSlot) { // only the node knows whether the stream is a topic
 		return err
 	}
-	return unlessMissing(a.alterGroup(ctx, stream, missingGroup, settings, next))
+	if err := a.checkDeadLetterKey(ctx, settings); err != nil {
+		return err
+	}
+	err = a.sendChange(ctx, settings, stream, "GROUP", missingGroup)
+	return explainDeadLetterKey(unlessMissing(err), stream, next)
 }
 
 // checkDeadLetterKey rejects a dead-letter key of another type. For a plain stream, a node reports
@@ -62,10 +66,10 @@ func checkZeroLimits(old, next []display.Text) error {
 }
 
 func unlessMissing(err error) error {
-	if err == nil || errcode.Is(err, errcode.NoGroup) || err.Error() == "no such key" {
+	if errcode.Is(err, errcode.NoGroup, errcode.NoSuchKey) {
 		return nil
 	}
-	return err
+	return withFlagNames(err)
 }
 
 // check validates the settings of a new stream or group with the parser of XQ.SET. XQ.ALTER checks

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/xq"
 )
 
@@ -78,26 +79,21 @@ type When struct {
 	KeepDue    bool
 }
 
-// options returns the options of XQ.SCHEDULE.
-func (w When) options() (args []any) {
-	if !w.Replace {
-		args = append(args, "NX")
-	}
+// timing returns the options of XQ.SCHEDULE.
+func (w When) timing() xq.Timing {
+	t := xq.Timing{IfAbsent: !w.Replace, KeepDue: w.KeepDue}
 	switch {
 	case w.Cron != "":
-		return append(args, "CRON", w.Cron, "TZ", w.Zone)
+		return xq.Timing{IfAbsent: !w.Replace, Cron: w.Cron, Zone: &w.Zone}
 	case w.At.IsZero():
-		args = append(args, "IN", w.In.Milliseconds())
+		t.InMs = new(w.In.Milliseconds())
 	default:
-		args = append(args, "AT", w.At.UnixMilli())
+		t.AtMs = w.At.UnixMilli()
 	}
 	if w.Every != 0 {
-		args = append(args, "EVERY", w.Every.Milliseconds())
+		t.EveryMs = new(w.Every.Milliseconds())
 	}
-	if w.KeepDue {
-		args = append(args, "KEEPDUE")
-	}
-	return args
+	return t
 }
 
 // describe returns the result message. Only the server knows a due time that it computes or keeps.
@@ -129,11 +125,7 @@ func (w When) explain(err error) error {
 
 // AddScheduled schedules an entry.
 func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When, fields []string) (Done, error) {
-	args := append([]any{"XQ.SCHEDULE", stream, name}, when.options()...)
-	args = append(args, "*")
-	for _, text := range fields {
-		args = append(args, text)
-	}
+	args := xq.ScheduleCommand(stream, name, when.timing(), redisconn.Args(fields))
 	exists, err := a.isScheduledInTopic(ctx, stream, name, when)
 	added := 0
 	if err == nil && (when.Replace || !exists) {

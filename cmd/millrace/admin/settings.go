@@ -73,21 +73,19 @@ func (s *Settings) applyTo(stream string, old []display.Text) (next []display.Te
 
 // alter sends a change for a stream, or with GROUP and its name for a group.
 func (a *Admin) alter(ctx context.Context, s Settings, target ...any) error {
+	return withFlagNames(a.sendChange(ctx, s, target...))
+}
+
+// sendChange is like alter, but returns an error reply unchanged.
+func (a *Admin) sendChange(ctx context.Context, s Settings, target ...any) error {
 	if s.IsEmpty() {
 		return nil
 	}
-	words := slices.Clone(s.Set)
+	set := redisconn.Args(s.Set)
 	if s.PerShard {
-		words = append(words, "PERSHARD")
+		set = append(set, "PERSHARD")
 	}
-	if len(s.Unset) > 0 {
-		words = append(append(words, "UNSET"), s.Unset...)
-	}
-	args := append([]any{"XQ.ALTER"}, target...)
-	for _, word := range words {
-		args = append(args, string(word))
-	}
-	return withFlagNames(a.Do(ctx, args...).Err())
+	return a.XQ(ctx).Alter(target, set, redisconn.Args(s.Unset))
 }
 
 // alterGroup sends a change for a group. next is its settings after the change.

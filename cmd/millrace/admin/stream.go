@@ -49,7 +49,7 @@ func (a *Admin) StreamInfo(ctx context.Context, name string) (Stream, error) {
 	if err != nil {
 		return Stream{}, err
 	}
-	info := Stream{Name: s.Name, Length: int(s.Length), Scheduled: s.Scheduled, Settings: texts(s.Settings), Groups: []Group{}}
+	info := Stream{Name: s.Name, Length: int(s.Length), Scheduled: s.Scheduled, Settings: display.Texts(s.Settings), Groups: []Group{}}
 	if s.Topic != nil {
 		info.Shards, info.KeyField = s.Topic.InAll, s.Topic.Key
 	}

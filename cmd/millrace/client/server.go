@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // Server is a standalone server or a cluster. It is safe for concurrent use.
@@ -75,15 +76,14 @@ func (sv *Server) prefer(addr string) {
 // discover adds the other nodes of a cluster, if the user may list them. Through a tunnel or a proxy
 // their addresses could lead to unrelated servers, so the node must know itself by addr.
 func (sv *Server) discover(ctx context.Context, conn *redisconn.Conn, addr string) {
-	nodes, _ := conn.Do(ctx, "MILLRACE", "NODES").Slice()
+	nodes, _ := xq.On(ctx, conn).Nodes()
 	var others []string
-	for _, node := range nodes {
-		f := redisconn.FieldsOf(node)
-		switch advertised := f.Text("client-addr"); {
-		case f.Int("self") == 1 && !sameAddr(ctx, advertised, addr):
+	for _, n := range nodes {
+		switch {
+		case n.Self && !sameAddr(ctx, n.ClientAddr, addr):
 			return
-		case f.Int("self") == 0 && advertised != "" && f.Text("state") != "removed":
-			others = append(others, advertised)
+		case !n.Self && n.ClientAddr != "" && n.State != "removed":
+			others = append(others, n.ClientAddr)
 		}
 	}
 	sv.mu.Lock()

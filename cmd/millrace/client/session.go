@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/xq"
 )
 
@@ -87,7 +88,7 @@ func (s *Session) Retry(ctx context.Context, attempt func(*redisconn.Duplex) err
 		if s.Server.Wait > 0 && time.Since(began) > s.Server.Wait {
 			return fmt.Errorf("%s is unavailable after %v (--wait): %w", s.addr, s.Server.Wait, err)
 		}
-		if !Sleep(ctx, retryEvery) {
+		if !syncx.Sleep(ctx, retryEvery) {
 			return fmt.Errorf("interrupted while %s is unavailable: %w", s.addr, err)
 		}
 	}
@@ -169,14 +170,4 @@ func decoded(reply []byte, err error) *redis.Cmd {
 		return redis.NewCmdResult(nil, err)
 	}
 	return redisconn.Value(redisconn.DecodeOwned(reply))
-}
-
-// Sleep reports whether d has passed before ctx was done.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/loadgen"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -42,7 +43,7 @@ func (r *run) produce(ctx context.Context, s *client.Session, producer int) (err
 	if r.Rate > 0 {
 		// Producers take turns.
 		n := (int(math.Ceil(float64(r.Rate)*r.Duration.Seconds())) + r.Producers - 1 - producer) / r.Producers
-		client.Sleep(ctx, min(time.Duration(producer)*time.Second/time.Duration(r.Rate), r.Duration))
+		syncx.Sleep(ctx, min(time.Duration(producer)*time.Second/time.Duration(r.Rate), r.Duration))
 		err = loadgen.OpenLoop(n, float64(r.Rate)/float64(r.Producers), add, flush)
 	}
 	for number := 0; r.Rate == 0 && err == nil; number++ {

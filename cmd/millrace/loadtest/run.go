@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/loadgen"
 	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 const group = "bench"
@@ -100,7 +101,7 @@ func (r *run) generate(ctx context.Context) error {
 	defer stop(nil)
 	r.began = time.Now()
 	progress.Go(func() {
-		for client.Sleep(ctx, 250*time.Millisecond) {
+		for syncx.Sleep(ctx, 250*time.Millisecond) {
 			r.Progress(fmt.Sprintf("%.0f s: %s produced, %s consumed", time.Since(r.began).Seconds(), r.produced.total(), r.consumed.total()))
 		}
 	})

@@ -13,8 +13,9 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/child"
-	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // exitRemoved is the exit code of a node that was removed from its cluster.
@@ -61,7 +62,7 @@ func (n *node) supervise(ctx context.Context, formed func() bool) error {
 			return nil
 		}
 		fmt.Fprintf(n.Out, "Node %d has ended (%v); restarting it in %v.\n", n.number, cmd.ProcessState, n.RestartAfter)
-		if !client.Sleep(ctx, n.RestartAfter) {
+		if !syncx.Sleep(ctx, n.RestartAfter) {
 			return nil
 		}
 	}
@@ -77,13 +78,14 @@ func (n *node) checkReady(ctx context.Context) bool {
 	defer conn.Close()
 	// Otherwise the leaders would move soon after they were printed.
 	balanced := conn.Do(ctx, "MILLRACE", "TRANSFER").Err() == nil
-	members, _ := conn.Do(ctx, "MILLRACE", "NODES").Slice()
+	members, _ := xq.On(ctx, conn).Nodes()
 	voters := 0
 	for _, member := range members {
-		f := redisconn.FieldsOf(member)
-		voters += int(f.Int("voter"))
-		if f.Int("self") == 1 {
-			n.leads = len(f.Slice("leads")) > 0
+		if member.Voter {
+			voters++
+		}
+		if member.Self {
+			n.leads = len(member.Leads) > 0
 		}
 	}
 	return balanced && voters == n.Nodes && conn.Do(ctx, "DBSIZE").Err() == nil

@@ -15,8 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // Options describe the cluster.
@@ -65,7 +65,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		})
 	}
 	fmt.Fprintf(o.Out, "Starting %s in %s.\n", display.Count(o.Nodes, "node", "nodes"), dir)
-	for rounds := 0; !formed.Load() && client.Sleep(cluster, 100*time.Millisecond); {
+	for rounds := 0; !formed.Load() && syncx.Sleep(cluster, 100*time.Millisecond); {
 		if !slices.ContainsFunc(nodes, func(n *node) bool { return !n.checkReady(cluster) }) {
 			rounds++
 		}

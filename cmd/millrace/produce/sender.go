@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 const (
@@ -128,7 +129,7 @@ func (s *sender) storePending(ctx context.Context) error {
 			if len(s.pending) < before {
 				delay = time.Millisecond
 			}
-			if !client.Sleep(ctx, delay) {
+			if !syncx.Sleep(ctx, delay) {
 				return errInterrupted
 			}
 		case s.idempotent && s.result.Stored == 0 && errcode.Is(err, errcode.InvalidID):

@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // Follower copies a running Redis into an empty node, follows its writes, and switches over on request.
@@ -97,7 +98,7 @@ func (f *Follower) Run(ctx context.Context, fencing func()) (*Outcome, error) {
 func (f *Follower) restart(ctx context.Context) error {
 	const failoverTimeout = time.Minute
 	lastMessage := ""
-	for began := time.Now(); ; sleep(ctx, 200*time.Millisecond) {
+	for began := time.Now(); ; syncx.Sleep(ctx, 200*time.Millisecond) {
 		t, err := f.topology.refresh(ctx)
 		if err == nil {
 			_, err = t.preflight(ctx, f.node.Limits)
@@ -195,7 +196,7 @@ func (a *attempt) each(ctx context.Context, phase func(*shard) error) error {
 // or unreachable can't report that it was replaced.
 func (a *attempt) watchTopology(ctx context.Context) {
 	for ctx.Err() == nil {
-		sleep(ctx, time.Second)
+		syncx.Sleep(ctx, time.Second)
 		if err := a.checkTopology(ctx); errors.Is(err, errRestart) {
 			a.cancel(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // Limits are the properties of a node that determine what it can import.
@@ -43,7 +44,7 @@ func LimitsOf(ctx context.Context, conn *redisconn.Conn) Limits {
 	}
 	l := Limits{Databases: settings.Databases, Memory: settings.MaxMemory, Command: settings.MaxBulk, String: settings.MaxBulk}
 	if settings.ClusterAddr != "" {
-		nodes, _ := conn.Do(ctx, "MILLRACE", "NODES").Slice() // on error the memory limit is unknown
+		nodes, _ := xq.On(ctx, conn).Nodes() // on error the memory limit is unknown
 		l.Memory *= int64(len(nodes))
 		l.Command = min(l.Command, settings.MaxEntry)
 	}

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // replica receives a master's replication stream, an RDB snapshot followed by write commands, and buffers it on disk (see spool).
@@ -51,7 +53,7 @@ func (r *replica) run(ctx context.Context) {
 			return
 		}
 		r.notify(fmt.Sprintf("Replication link to %s lost (%v). Reconnecting.", r.master, err))
-		sleep(ctx, time.Second)
+		syncx.Sleep(ctx, time.Second)
 	}
 }
 

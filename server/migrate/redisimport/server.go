@@ -17,6 +17,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // Source is the running Redis or Valkey to import: a standalone server, a Sentinel, or any node of a Redis Cluster.
@@ -150,7 +151,7 @@ func (c *client) retry(ctx context.Context, database int, run func() error) erro
 		case redisconn.IsReply(err) && !isTemporary(err), !c.retryForever && !connected:
 			return err
 		case try > 0:
-			sleep(ctx, 200*time.Millisecond)
+			syncx.Sleep(ctx, 200*time.Millisecond)
 		}
 	}
 }
@@ -160,13 +161,6 @@ func isTemporary(reply any) bool {
 	err, _ := reply.(redis.Error)
 	rule := errcode.RuleOf(err)
 	return rule.Retry == errcode.Soon && !rule.MayHaveRun
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 func (c *client) try(ctx context.Context, database int, run func() error) error {

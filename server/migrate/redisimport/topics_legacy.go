@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/backup/merged"
+	"github.com/millrace-io/millrace/server/xq"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -107,14 +108,14 @@ func (c *topicCopy) configure() error {
 	}
 	var calls []call
 	for _, e := range c.Scheduled() {
-		schedule := call{"XQ.SCHEDULE", c.Name, e.Name, "AT", e.At}
+		timing := xq.Timing{AtMs: e.At}
 		if e.Cron != nil {
-			schedule = call{"XQ.SCHEDULE", c.Name, e.Name, "CRON", e.Cron.Rule, "TZ", e.Cron.Zone, "FROM", e.At}
+			timing = xq.Timing{Cron: e.Cron.Rule, Zone: &e.Cron.Zone, FromMs: &e.At}
 		}
 		if e.Every != 0 {
-			schedule = append(schedule, "EVERY", e.Every)
+			timing.EveryMs = &e.Every
 		}
-		calls = append(calls, slices.Concat(schedule, call{"*"}, toAny(e.Fields)))
+		calls = append(calls, xq.ScheduleCommand(c.Name, e.Name, timing, toAny(e.Fields)))
 	}
 	return c.do(append(calls, c.retention())...)
 }

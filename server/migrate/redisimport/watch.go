@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -42,7 +43,7 @@ func (w *watcher) run(ctx context.Context) {
 	defer each.Stop()
 	for ctx.Err() == nil {
 		w.watch(ctx, each.C)
-		sleep(ctx, probeEvery)
+		syncx.Sleep(ctx, probeEvery)
 	}
 }
 

@@ -15,7 +15,7 @@ const LongCommand = 500 * time.Millisecond
 func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 	s := Stream{
 		Database: f.Database, Name: display.Text(f.Name), Length: f.Length, First: int64(f.First), Last: int64(f.Last), Added: f.Added,
-		Scheduled: f.Scheduled, Settings: texts(f.Settings), OnDisk: OnDisk{f.OnDisk, f.BytesOnDisk, int64(f.LastOnDisk)},
+		Scheduled: f.Scheduled, Settings: display.Texts(f.Settings), OnDisk: OnDisk{f.OnDisk, f.BytesOnDisk, int64(f.LastOnDisk)},
 		InAll: f.Groups, Groups: make([]Group, len(f.Shown)), Topic: topicOf(f.Topic),
 	}
 	for i := range f.Shown {
@@ -23,7 +23,7 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 		s.Groups[i] = Group{
 			Name: display.Text(g.Name), Lag: g.Lag, Pending: g.Pending, Behind: g.Behind.Seconds(), Stuck: g.Stuck.Seconds(), Late: g.Late,
 			Repeated: g.Repeated.ID, Times: g.Repeated.Times, Backlog: g.Backlog(),
-			Queue: g.Queue, Settings: texts(g.Queue.Settings), AckWait: g.Queue.AckWait().Seconds(), Dead: g.Done.Dead,
+			Queue: g.Queue, Settings: display.Texts(g.Queue.Settings), AckWait: g.Queue.AckWait().Seconds(), Dead: g.Done.Dead,
 			Rules: g.Rules, InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)), Shards: g.Shards,
 		}
 		for j, c := range g.Shown {
@@ -35,12 +35,4 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 		}
 	}
 	return s
-}
-
-func texts(words []string) []display.Text {
-	all := make([]display.Text, len(words))
-	for i, w := range words {
-		all[i] = display.Text(w)
-	}
-	return all
 }

@@ -13,6 +13,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 const (
@@ -165,12 +166,8 @@ func (s *streams) awaitRetry(ctx context.Context, err error) error {
 	if c := code(err); c != codes.Unavailable && c != codes.Unknown || !s.node.Serves() {
 		return err
 	}
-	select {
-	case <-time.After(retryAfter):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	syncx.Sleep(ctx, retryAfter)
+	return ctx.Err()
 }
 
 func (s *streams) followPlain(ctx context.Context, r *millracev1.FollowRequest, position string) (followPage, error) {

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
@@ -43,10 +44,10 @@ func (o options) decode(settings []string, into protoreflect.Message) error {
 
 // encode returns the arguments of XQ.ALTER that set the present fields of m, and turn off those in
 // unset. Of a pair, m must have both fields or none.
-func (o options) encode(m protoreflect.Message, unset []string) (args []any, err error) {
+func (o options) encode(m protoreflect.Message, unset []string) (args, offTokens []any, err error) {
 	off, err := o.named(unset, m.Descriptor())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	fields := m.Descriptor().Fields()
 	for _, option := range o.sorted() {
@@ -55,7 +56,7 @@ func (o options) encode(m protoreflect.Message, unset []string) (args []any, err
 		case f.IsList():
 			args, err = appendFilters(args, textsOf(m.Get(f).List()))
 			if err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 		case f.Kind() != protoreflect.BoolKind:
 			args = append(args, option.Token)
@@ -68,13 +69,10 @@ func (o options) encode(m protoreflect.Message, unset []string) (args []any, err
 			off[option.Token] = true
 		}
 	}
-	if len(off) > 0 {
-		args = appendTexts(append(args, "UNSET"), slices.Sorted(maps.Keys(off)))
+	if len(args)+len(off) == 0 {
+		return nil, nil, invalid("the request changes nothing: set a field, or name one in unset")
 	}
-	if len(args) == 0 {
-		return nil, invalid("the request changes nothing: set a field, or name one in unset")
-	}
-	return args, nil
+	return args, redisconn.Args(slices.Sorted(maps.Keys(off))), nil
 }
 
 func textsOf(list protoreflect.List) (texts []string) {

@@ -22,49 +22,41 @@ func (s *streams) CreateSchedule(ctx context.Context, r *millracev1.CreateSchedu
 	case len(r.Fields) == 0:
 		return nil, invalid("fields must have at least one field")
 	}
-	args, err := appendTiming([]any{r.Stream, r.Name}, r)
+	timing, err := timingOf(r)
 	if err != nil {
 		return nil, err
 	}
-	if r.IfAbsent {
-		args = append(args, "NX")
-	}
-	created, err := s.do(ctx, "XQ.SCHEDULE", appendFields(append(args, "*"), r.Fields)...).Int64()
+	created, err := s.xq(ctx).Do(xq.ScheduleCommand(r.Stream, r.Name, timing, appendFields(nil, r.Fields))...).Int64()
 	return &millracev1.CreateScheduleResponse{Created: created == 1}, withFieldNames(err, scheduleFields)
 }
 
-// appendTiming appends the options of XQ.SCHEDULE that determine when an entry is due. The node
-// rejects the combinations that pass here, with errors that name their options.
-func appendTiming(args []any, r *millracev1.CreateScheduleRequest) ([]any, error) {
+// timingOf returns the options of XQ.SCHEDULE. The node rejects the combinations that pass here,
+// with errors that name their options.
+func timingOf(r *millracev1.CreateScheduleRequest) (xq.Timing, error) {
+	t := xq.Timing{IfAbsent: r.IfAbsent, KeepDue: r.KeepDue, Cron: r.Cron}
 	switch at, isTime, err := timeOf(r.At); {
 	case err != nil || r.At != "" && !isTime:
-		return nil, invalid("at must be a time with its zone, such as 2026-12-24T18:00:00Z, or Unix milliseconds")
+		return t, invalid("at must be a time with its zone, such as 2026-12-24T18:00:00Z, or Unix milliseconds")
 	case isTime && r.DelayMs != nil:
-		return nil, invalid("at cannot be combined with delay_ms")
+		return t, invalid("at cannot be combined with delay_ms")
 	case r.Cron == "*" || r.TimeZone == "*": // XQ.SCHEDULE would take it for the start of the fields
-		return nil, invalid(`cron must be a rule such as "0 9 * * mon-fri", and time_zone a name such as Europe/Berlin`)
+		return t, invalid(`cron must be a rule such as "0 9 * * mon-fri", and time_zone a name such as Europe/Berlin`)
 	case isTime:
-		args = append(args, "AT", at)
+		t.AtMs = at
 	case r.DelayMs != nil:
-		args = append(args, "IN", *r.DelayMs)
+		t.InMs = r.DelayMs
 	case r.Cron == "" && r.EveryMs == 0:
-		return nil, invalid("specify when the entry is due, with delay_ms, at, every_ms or cron")
+		return t, invalid("specify when the entry is due, with delay_ms, at, every_ms or cron")
 	case r.Cron == "":
-		args = append(args, "IN", max(r.EveryMs, 0)) // an error must name every_ms
+		t.InMs = new(max(r.EveryMs, 0)) // an error must name every_ms
 	}
 	if r.EveryMs != 0 {
-		args = append(args, "EVERY", r.EveryMs)
-	}
-	if r.KeepDue {
-		args = append(args, "KEEPDUE")
-	}
-	if r.Cron != "" {
-		args = append(args, "CRON", r.Cron)
+		t.EveryMs = &r.EveryMs
 	}
 	if r.TimeZone != "" {
-		args = append(args, "TZ", r.TimeZone)
+		t.Zone = &r.TimeZone
 	}
-	return args, nil
+	return t, nil
 }
 
 func (s *streams) CancelSchedule(ctx context.Context, r *millracev1.CancelScheduleRequest) (*millracev1.CancelScheduleResponse, error) {

@@ -3,12 +3,12 @@ package api
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
@@ -27,7 +27,7 @@ func (s *streams) GetRetention(ctx context.Context, r *millracev1.GetRetentionRe
 
 func (s *streams) UpdateRetention(ctx context.Context, r *millracev1.UpdateRetentionRequest) (*millracev1.UpdateRetentionResponse, error) {
 	err := s.alter(ctx, retentionOptions, r.Retention, r.Unset, r.Stream)
-	return &millracev1.UpdateRetentionResponse{}, err
+	return &millracev1.UpdateRetentionResponse{}, withFieldNames(err, retentionOptions.fieldNames())
 }
 
 func (g *groups) GetSettings(ctx context.Context, r *millracev1.GetSettingsRequest) (*millracev1.QueueSettings, error) {
@@ -67,10 +67,11 @@ func (g *groups) UpdateSettings(ctx context.Context, r *millracev1.UpdateSetting
 		return nil, invalid(fmt.Sprintf("backoff_first_ms (%d) exceeds backoff_longest_ms (%d): lower the first, or raise the longest", first, longest))
 	}
 	err = g.alter(ctx, queueOptions, settings, r.Unset, r.Stream, "GROUP", r.Group)
+	err = withFieldNames(explainAckWait(err, r), queueOptions.fieldNames())
 	if dead := settings.GetDeadLetterStream(); dead != "" {
 		err = redisconn.ExplainDeadLetterKey(err, r.Stream, dead, "write")
 	}
-	return &millracev1.UpdateSettingsResponse{}, explainAckWait(err, r)
+	return &millracev1.UpdateSettingsResponse{}, err
 }
 
 // withWholePairs returns the settings of a request, in which each half of a pair has the current or
@@ -102,7 +103,7 @@ func (g *groups) withWholePairs(ctx context.Context, r *millracev1.UpdateSetting
 // explainAckWait rewords the reply that lists all options that need ACKWAIT, so that it names the
 // field of the request. It returns other errors unchanged.
 func explainAckWait(err error, r *millracev1.UpdateSettingsRequest) error {
-	if !strings.HasSuffix(redisconn.ReplyOf(err), " need ack_wait_ms") {
+	if !errcode.Is(err, errcode.NeedsAckWait) {
 		return err
 	}
 	given := r.Settings.ProtoReflect()
@@ -116,9 +117,9 @@ func explainAckWait(err error, r *millracev1.UpdateSettingsRequest) error {
 
 // alter runs XQ.ALTER for a stream, or with GROUP and its name for a group.
 func (a *API) alter(ctx context.Context, known options, settings proto.Message, unset []string, target ...any) error {
-	args, err := known.encode(settings.ProtoReflect(), unset)
+	set, off, err := known.encode(settings.ProtoReflect(), unset)
 	if err != nil {
 		return err
 	}
-	return withFieldNames(a.do(ctx, "XQ.ALTER", append(target, args...)...).Err(), known.fieldNames())
+	return a.xq(ctx).Alter(target, set, off)
 }

@@ -28,6 +28,8 @@ if not id.err and (last == '' or padded(id) > last) then redis.call('PEXPIRE', k
 return id`
 
 const (
+	// deniedExpire is the error of ttlScript's own check.
+	deniedExpire errcode.Code = "NOPERM *for PEXPIRE"
 	// maxTTL keeps PEXPIRE from overflowing after the entry was added.
 	maxTTL = math.MaxInt64 / 2
 	// maxFieldsWithTTL keeps an XADD below the 8000 values that Lua can unpack.
@@ -53,14 +55,13 @@ func (e *newEntry) withTTL(add command) (command, error) {
 // explainTTL rewords the errors of ttlScript for a caller who has sent no script. It returns other
 // errors unchanged.
 func explainTTL(err error) error {
-	reply := redisconn.ReplyOf(err)
-	cause, denied := strings.CutPrefix(reply, "ERR ACL failure in script: ")
-	if strings.HasPrefix(reply, "NOPERM ") && (strings.Contains(reply, "'eval'") || strings.HasSuffix(reply, "for PEXPIRE")) {
-		cause, denied = strings.TrimPrefix(reply, "NOPERM "), true
-	}
-	switch {
-	case denied:
-		return redisconn.Error("NOPERM " + cause + ": ttl_ms needs +eval +xadd +pexpire, and with a producer +xinfo|stream")
+	const remedy = ": ttl_ms needs +eval +xadd +pexpire, and with a producer +xinfo|stream"
+	switch reply := redisconn.ReplyOf(err); {
+	case errcode.Is(err, errcode.DeniedEval, deniedExpire):
+		return redisconn.Error(reply + remedy)
+	case errcode.Is(err, errcode.DeniedInScript):
+		_, cause, _ := strings.Cut(reply, ": ")
+		return redisconn.Error("NOPERM " + cause + remedy)
 	case errcode.Is(err, errcode.TopicInScript):
 		return redisconn.Error("ERR ttl_ms is not supported on a topic: limit the age of its entries with XQ.SET MAXAGE")
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // channelsPage lists the pub/sub channels that have subscribers.
@@ -32,7 +33,7 @@ func loadChannels(r *request) (string, any, error) {
 		}
 		page.Found += len(names)
 		names = names[:min(len(names), maxChannels)]
-		subscribers := redis.NewMapStringIntCmd(r.Context(), append([]any{"PUBSUB", kind + "NUMSUB"}, arguments(names)...)...)
+		subscribers := redis.NewMapStringIntCmd(r.Context(), append([]any{"PUBSUB", kind + "NUMSUB"}, redisconn.Args(names)...)...)
 		if err := r.conn.Redis.Process(r.Context(), subscribers); err != nil {
 			return "", nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // pendingOp is an operation on pending entries. It returns the number of entries affected.
@@ -114,11 +115,7 @@ func handleChosen(r *request, p subject) (string, error) {
 	if all {
 		err = r.eachPending(p, "", "", 0, counting(&n, p, do))
 	} else {
-		chosen := make([]any, len(ids))
-		for i, id := range ids {
-			chosen[i] = id
-		}
-		n, err = do(p, chosen)
+		n, err = do(p, redisconn.Args(ids))
 	}
 	return partly(n, did+display.Count(n, "entry", "entries")+to+"."+when, err)
 }

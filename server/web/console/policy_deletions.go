@@ -4,18 +4,16 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // confirmDeletions asks for confirmation if an XQ.SET command deletes entries or a group.
 func (r *request) confirmDeletions(database int, command []string) error {
-	if !r.may(arguments(command)...) {
+	if !r.may(redisconn.Args(command)...) {
 		return nil // the node rejects the command
 	}
-	words := make([]display.Text, len(command))
-	for i, w := range command {
-		words[i] = display.Text(w)
-	}
+	words := display.Texts(command)
 	p := subjectOf(database, words[1], "")
 	if len(words) > 3 && words[2] == "GROUP" {
 		return r.confirmGroupIdle(p.To(words[3]), policyOf(words[4:]))

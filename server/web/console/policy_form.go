@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -48,7 +49,7 @@ func (r *request) preview(command []display.Text) (text, wrong string) {
 		words = append(words, string(w))
 	}
 	text = formatCommand(words)
-	if !r.may(arguments(words)...) {
+	if !r.may(redisconn.Args(words)...) {
 		wrong = "You do not have permission to run " + text
 	}
 	return text, wrong
@@ -61,15 +62,6 @@ func formatCommand(command []string) string {
 		words[i] = quoted(w)
 	}
 	return strings.Join(words, " ")
-}
-
-// arguments converts the words of a command to arguments for do.
-func arguments(words []string) []any {
-	args := make([]any, len(words))
-	for i, w := range words {
-		args[i] = w
-	}
-	return args
 }
 
 // fieldsOf fills the form from a group's policy. For a group without a policy, it uses typical work queue values.
@@ -119,7 +111,7 @@ func setPolicy(r *request, p subject) (string, error) {
 	if err := r.confirmDeletions(p.Database, words); err != nil {
 		return "", err
 	}
-	err = r.do(words[0], arguments(words[1:])...).Err()
+	err = r.do(words[0], redisconn.Args(words[1:])...).Err()
 	if errcode.Is(err, errcode.CrossSlot) {
 		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(queueopts.DeadLetterName(words[1])))
 	}

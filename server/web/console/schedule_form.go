@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/cron"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // scheduleForm is the form for adding a cron schedule. It previews the next times and the command.
@@ -54,10 +55,7 @@ func (r *request) scheduleForm(p subject) *scheduleForm {
 		words = append(words, "NX")
 	}
 	words = append(words, "CRON", display.Text(text), "TZ", display.Text(zone), "*")
-	for _, field := range fields {
-		words = append(words, display.Text(field))
-	}
-	f.Command, f.Wrong = r.preview(words)
+	f.Command, f.Wrong = r.preview(append(words, display.Texts(fields)...))
 	return f
 }
 
@@ -68,7 +66,7 @@ func addSchedule(r *request, p subject) (string, error) {
 		return "", errors.New("the form does not contain an XQ.SCHEDULE command")
 	}
 	name := display.Text(words[2]).String()
-	switch added, err := r.do(words[0], arguments(words[1:])...).Int(); {
+	switch added, err := r.do(words[0], redisconn.Args(words[1:])...).Int(); {
 	case err != nil:
 		return "", err
 	case added == 0 && words[3] == "NX":

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // makeStream creates an empty stream or topic, with a first group if the form names one.
@@ -40,7 +41,7 @@ func addEntry(r *request, p subject) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	id, err := r.do("XADD", append([]any{p.Stream, "*"}, arguments(fields)...)...).Text()
+	id, err := r.do("XADD", append([]any{p.Stream, "*"}, redisconn.Args(fields)...)...).Text()
 	return "Added " + id + ".", err
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // newPassword is the data of once.html. The password appears only in that response, and never in a URL, a cookie or a log.
@@ -29,7 +30,7 @@ func changeUser(r *request) (string, error) {
 		hash := sha256.Sum256([]byte(password))
 		words = append(words, "resetpass", "#"+hex.EncodeToString(hash[:]))
 	}
-	if err := r.do(words[0], arguments(words[1:])...).Err(); err != nil {
+	if err := r.do(words[0], redisconn.Args(words[1:])...).Err(); err != nil {
 		return "", err
 	}
 	if password != "" {

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"net"
 	"net/http"
-	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -160,10 +160,10 @@ func AsRefused(err error) error {
 	if err == nil {
 		return nil
 	}
-	switch code, _, _ := strings.Cut(err.Error(), " "); code {
-	case "NOAUTH", "WRONGPASS":
+	switch reply := redisconn.Error(err.Error()); { // CheckLogin returns a reply as a plain error
+	case errcode.Is(reply, errcode.NoAuth, errcode.WrongPass):
 		return Refuse(http.StatusUnauthorized, "authentication required: provide a valid user name and password, as for AUTH")
-	case "DENIED":
+	case errcode.Is(reply, errcode.Denied):
 		return Refuse(http.StatusForbidden, "no password is set, so only local clients are accepted: set requirepass, or set protected-mode to no")
 	}
 	return err
