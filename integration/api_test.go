@@ -199,6 +199,9 @@ func TestAPIGroups(t *testing.T) {
 	if lost := got(groups.Extend(ctx, &api.ExtendRequest{Stream: "s", Group: "g", Consumer: "bob", Ids: ids[2:]}))(t).Lost; len(lost) != 1 {
 		t.Errorf("bob can extend ann's entry: lost %v", lost)
 	}
+	if _, err := groups.Extend(ctx, &api.ExtendRequest{Stream: "s", Group: "g", Consumer: "bob"}); err == nil || !strings.Contains(err.Error(), "ids must") {
+		t.Errorf("extend without IDs: %v", err)
+	}
 	again := got(groups.Read(ctx, &api.ReadGroupRequest{Stream: "s", Group: "g", Consumer: "bob"}))(t).Deliveries
 	if len(again) != 1 || again[0].Id != ids[1] || again[0].Deliveries != 2 {
 		t.Errorf("bob is given %v", again)

@@ -52,6 +52,9 @@ func (g *groups) Release(ctx context.Context, r *millracev1.ReleaseRequest) (*mi
 }
 
 func (g *groups) Extend(ctx context.Context, r *millracev1.ExtendRequest) (*millracev1.ExtendResponse, error) {
+	if len(r.Ids) == 0 {
+		return nil, invalid("ids must have at least one ID")
+	}
 	lost, err := g.xq(ctx).Touch(xq.Jobs{Stream: r.Stream, Group: r.Group, Consumer: r.Consumer, IDs: r.Ids})
 	return &millracev1.ExtendResponse{Lost: lost}, err
 }
