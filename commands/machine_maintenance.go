@@ -139,6 +139,7 @@ const (
 // streamMaintenance holds the remaining budget and the results of one stream maintenance command.
 type streamMaintenance struct {
 	forget  int // number of expired deduplication IDs (XADD IDMP) that may still be removed
+	records int // number of records of jobs that may still be dropped
 	entries int // number of scheduled entries that may still be added; bytes is their size budget
 	bytes   int64
 	gone    []string // groups of the current stream that were destroyed
@@ -154,7 +155,7 @@ type streamMaintenance struct {
 // the scheduled entries that are due, applies delivery rules, and trims old entries. Work that exceeds the limits for one log entry is
 // due again immediately.
 func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
-	t := &streamMaintenance{forget: maxForgotten, entries: maxScheduled, bytes: maxScheduledBytes, streams: len(args) / 2, crons: crons}
+	t := &streamMaintenance{forget: maxForgotten, records: maxExpiredRecords, entries: maxScheduled, bytes: maxScheduledBytes, streams: len(args) / 2, crons: crons}
 	for ; len(args) >= 2; args = args[2:] {
 		db, marked := strings.CutPrefix(string(args[0]), unreadableMark)
 		t.unreadable = marked
@@ -192,6 +193,7 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	s.ClearMaintenanceRequest()
 	s.RequestMaintenance(maintainRules(c, name, s, t))
 	retainEntries(c, name, s)
+	expireRecords(c, s, t)
 	s.RequestMaintenance(idle)
 }
 
@@ -226,6 +228,7 @@ func addScheduled(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue
 			continue // the stream has exhausted its IDs
 		}
 		addEntry(c, name, k, s, id, slices.Clone(e.Fields), &trimOptions{})
+		recordName(s, e.Name, id)
 		t.entries--
 		t.bytes -= bytesOf(e.Fields)
 	}

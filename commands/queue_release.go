@@ -41,18 +41,24 @@ const (
 
 // release specifies how a consumer gives a pending entry back to its group for redelivery.
 type release struct {
-	mode    nackMode
-	count   int64 // the entry's new delivery count
-	delay   int64 // in ms; if negative, derived from the mode and the group's BACKOFF
-	text    string
-	expired bool // the entry is older than EXPIRE
+	mode     nackMode
+	count    int64 // the entry's new delivery count
+	delay    int64 // in ms; if negative, derived from the mode and the group's BACKOFF
+	text     string
+	reported bool // a client has released the entry
+	expired  bool // the entry is older than EXPIRE
 }
 
 // releaseEntry returns a pending entry to its group, or dead-letters it if it has reached the delivery limit. Without a
 // dead-letter stream, a permanent failure parks it.
 func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	policy := q.Policy()
+	r.reported = true
+	recordFailure(c, q.Group, p.ID, r)
 	switch {
+	case q.Aborted(p.ID):
+		holdDelivery(c, q, p, p.Count, 0) // this removes it
+		return notOwned
 	case c.Level >= feature.ParkedJobs && q.ShouldPark(p.Released(r.count)):
 		q.Put(p.Park())
 		q.isReleased = true // the entry may have held back others
@@ -116,6 +122,11 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 		q.Ack(p.ID)
 		return entryDead
 	}
+	if r.expired && c.Level >= feature.JobRecords {
+		q.RecordError(p.ID, errorExpired)
+	} else if !r.reported {
+		recordUnanswered(c, q.Group, p)
+	}
 	name, fields := DeadLetterKey(q.s, q.Policy()), cur.AppendFields(nil)
 	k, deadStream, err := c.StreamForWrite(name)
 	if err == nil {
@@ -143,7 +154,7 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 	}
 	q.skipped += int(bytesOf(fields) >> 10)
 	addEntry(c, name, k, deadStream, id, append(fields, q.reportOf(c, p, q.Name(p.Owner), r)...), &trimOptions{})
-	q.Ack(p.ID)
+	q.FinishDead(p, c.Now, id)
 	q.Tally().Dead++
 	if r.expired {
 		q.Tally().Expired++

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
@@ -111,6 +112,16 @@ func argumentOf(o *queueopts.Option) Argument {
 		a.Type, a.Args = a.Args[0].Type, nil
 	}
 	return a
+}
+
+// keepSticky copies the settings that an XQ.SET or XQ.ALTER keeps unless it names them.
+func keepSticky(args [][]byte, to, from *groups.Policy) {
+	a, _ := parseAlter(args)
+	for _, o := range queueopts.Group {
+		if o.Sticky && to.Queue() && !slices.Contains(a.named, o) {
+			settingField(to, o.Values[0].Field).Set(settingField(from, o.Values[0].Field))
+		}
+	}
 }
 
 // settingsLevel returns the feature level that the options of an XQ.SET need.

@@ -91,9 +91,12 @@ func streamCommands() []*Command {
 		&xtrim,
 
 		// Consumer groups as work queues.
+		&xqAbort,
+		&xqAck,
 		&xqAlter,
 		&xqCancel,
 		&xqInfo,
+		&xqJob,
 		&xqLayout,
 		&xqNack,
 		&xqPause,

@@ -14,6 +14,9 @@ const incrementCount = -1
 func deliverEntry(c *Call, g *groups.Group, p groups.Pending, to groups.ConsumerID, at, count int64) {
 	countDeliveries(c, g, p.Count, 1)
 	g.NoteTimeout(p, c.Now)
+	if count == incrementCount {
+		recordUnanswered(c, g, p)
+	}
 	assignEntry(c, g, p, to, at, count)
 }
 

@@ -74,7 +74,7 @@ func (r *streamRefs) pending(id streams.ID) (found bool) {
 // GroupForWrite would copy them.
 func (r *streamRefs) drop(id streams.ID) {
 	r.s.EachGroup(func(name string, g *groups.Group) bool {
-		if _, ok := g.Get(id); ok {
+		if _, ok := g.Get(id); ok && !g.Aborted(id) {
 			r.s.GroupForWrite([]byte(name)).Ack(id)
 		}
 		return true
@@ -91,11 +91,22 @@ func refsDropped(c *Call, name []byte, s *keyspace.StreamValue) {
 	})
 }
 
-// pendingBelow reports whether a group has a pending entry below id.
+// nextDroppable returns the first pending ID in [from, below). It skips aborted jobs, which hold back others until their workers stop.
+func nextDroppable(g *groups.Group, from, below streams.ID) (id streams.ID, ok bool) {
+	id, ok = g.MinPending()
+	if ok && g.Aborted(id) {
+		g.Ascend(from, func(p groups.Pending) bool {
+			id = p.ID
+			return id.Less(below) && g.Aborted(id)
+		})
+	}
+	return id, ok && id.Less(below) && !g.Aborted(id)
+}
+
+// pendingBelow reports whether dropBelow would change a group.
 func (r *streamRefs) pendingBelow(id streams.ID) (found bool) {
 	r.s.EachGroup(func(_ string, g *groups.Group) bool {
-		lowest, some := g.MinPending()
-		found = some && lowest.Less(id)
+		_, found = nextDroppable(g, streams.MinID, id)
 		return !found
 	})
 	return found
@@ -104,12 +115,12 @@ func (r *streamRefs) pendingBelow(id streams.ID) (found bool) {
 // dropBelow removes all entries below id from the pending entries of all groups.
 func (r *streamRefs) dropBelow(id streams.ID) {
 	r.s.EachGroup(func(name string, g *groups.Group) bool {
-		lowest, some := g.MinPending()
-		if !some || !lowest.Less(id) {
+		lowest, some := nextDroppable(g, streams.MinID, id)
+		if !some {
 			return true
 		}
 		g = r.s.GroupForWrite([]byte(name))
-		for ; some && lowest.Less(id); lowest, some = g.MinPending() {
+		for ; some; lowest, some = nextDroppable(g, lowest, id) {
 			g.Ack(lowest)
 		}
 		return true

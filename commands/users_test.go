@@ -15,7 +15,7 @@ const blind = `
 append bitop blmove blmovem brpoplpush bzmove copy del delex expire expireat geoadd georadius georadiusbymember geosearchstore hdel hexpire hexpireat himport|set hmset hpersist hpexpire hpexpireat hset hsetex hsetnx
 linsert lmove lmovem lpush lpushx lrem lset ltrim mset msetex msetnx persist pexpire pexpireat pfadd psetex rename renamenx restore rpoplpush rpush rpushx
 sadd sdiffstore setex setnx setrange sinterstore smove sort srem sunionstore unlink xack xackdel xadd xcfgset xdel xdelex xgroup|create
-xgroup|createconsumer xgroup|delconsumer xgroup|destroy xgroup|setid xidmprecord xnack xq.alter xq.append xq.cancel xq.nack xq.pause xq.redrive xq.restore
+xgroup|createconsumer xgroup|delconsumer xgroup|destroy xgroup|setid xidmprecord xnack xq.abort xq.ack xq.alter xq.append xq.cancel xq.nack xq.pause xq.redrive xq.restore
 xq.resume xq.schedule xq.set xq.topic xq.touch
 xsetid xtrim zdiffstore zinterstore zmove zmovemember zrangestore zrem zremrangebylex zremrangebyrank zremrangebyscore zunionstore`
 

@@ -43,7 +43,7 @@ func runXAck(c *Call) error {
 	acked := few[:0]
 	if c.Applying {
 		for _, a := range c.Args[3:] {
-			if id, _ := streams.ParseID(a, 0); acknowledge(c, g, id) {
+			if id, _ := streams.ParseID(a, 0); acknowledge(c, g, id, nil) {
 				acked = append(acked, id)
 			}
 		}
@@ -53,13 +53,16 @@ func runXAck(c *Call) error {
 	return nil
 }
 
-// acknowledge removes a pending entry. With EXCLUSIVE, that renews the ownership of the entry's consumer.
-func acknowledge(c *Call, g *groups.Group, id streams.ID) bool {
+// acknowledge removes a pending entry, and reports whether its job is now done. With EXCLUSIVE, that renews the ownership of the entry's consumer.
+func acknowledge(c *Call, g *groups.Group, id streams.ID, result []byte) bool {
 	if g.Rules().Owner() != groups.NoOwner {
 		p, _ := g.Get(id)
 		g.Rules().Renew(p.Owner, c.Now)
 	}
-	return g.Ack(id)
+	if g.Aborted(id) {
+		c.Signal(c.Args[1]) // it may have held back others
+	}
+	return g.Finish(id, c.Now, result)
 }
 
 // noteAcked handles the consequences of acknowledgments: retention may remove the entries, and blocked readers may become eligible for
@@ -79,15 +82,17 @@ func noteAcked(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Grou
 	}
 }
 
-func quietXAck(c *Call) bool {
+func quietXAck(c *Call) bool { return nonePending(c, c.Args[3:]) }
+
+func nonePending(c *Call, ids [][]byte) bool {
 	_, g, known := c.quietGroup(c.Args[1], c.Args[2])
 	if g == nil {
 		return known
 	}
-	if checkIDs(c.Args[3:]) != nil {
+	if checkIDs(ids) != nil {
 		return true
 	}
-	for _, a := range c.Args[3:] {
+	for _, a := range ids {
 		id, _ := streams.ParseID(a, 0)
 		if _, pending := g.Get(id); pending {
 			return false

@@ -108,6 +108,9 @@ func (o *autoClaimOptions) walk(c *Call, s *keyspace.StreamValue, g *groups.Grou
 			return false
 		}
 		budget--
+		if mayStillRun(c, g, p.ID) {
+			return true
+		}
 		cur := find.find(p.ID)
 		gone := cur == nil
 		fatal := g.ShouldPark(p) && c.Level >= feature.ParkedJobs // the next read parks it

@@ -167,7 +167,7 @@ func claimEntries(c *Call, s *keyspace.StreamValue, g *groups.Group, o *claimOpt
 		cur := q.find.find(id)
 		if cur == nil {
 			// The entry is no longer in the stream, so no consumer can process it.
-			if g.Ack(id) {
+			if !mayStillRun(c, g, id) && g.Ack(id) {
 				refsDropped(c, c.Args[1], s)
 			}
 			continue
@@ -276,6 +276,7 @@ func quietXClaim(c *Call) bool {
 		id, _ := streams.ParseID(b, 0)
 		p, pending := g.Get(id)
 		switch {
+		case mayStillRun(c, g, id):
 		case !pending && o.force && s.Has(id), pending && !s.Has(id):
 			return false
 		case !pending || !p.Claimable(c.Now, o.minIdle) || p.Waits():

@@ -15,7 +15,7 @@ var xqSet = Command{
 	Name:    "xq.set",
 	Syntax:  "XQ.SET key [setting ...] [FORCE] | XQ.SET key GROUP group [setting ...]",
 	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
-	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off; XQ.ALTER keeps them. [Work " +
+	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off, except HISTORY and HISTORYBYTES; XQ.ALTER keeps them. [Work " +
 		"queues](../build/queues.md#retries-and-other-group-settings) explains each option, and [queue settings](#queue-settings) lists their syntax and ranges. " +
 		"The maximum of ACKWAIT, 30 days, also applies to DELAY in XQ.NACK. GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
 		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then deletes every entry.",
@@ -118,6 +118,7 @@ func setPolicy(c *Call, args [][]byte) error {
 	if g == nil {
 		return noSuchGroup(c.Args[1], c.Args[3])
 	}
+	keepSticky(c.Args, &p, g.Policy())
 	if c.Applying && *g.Policy() != p {
 		applyPolicy(c, c.Args[1], s, g, p)
 		c.SignalKey(k, c.Args[1]) // the new policy may change which entries blocked readers wait for
@@ -190,5 +191,6 @@ func quietXQSet(c *Call) bool {
 	if g == nil {
 		return known
 	}
+	keepSticky(c.Args, &p, g.Policy())
 	return *g.Policy() == p
 }

@@ -1,24 +1,52 @@
 package commands
 
 import (
+	"cmp"
+	"errors"
+
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
-// XQ.TOUCH key group consumer IDS numids id [id ...]: extends the acknowledgment deadline of a consumer's entries.
+// XQ.TOUCH key group consumer IDS numids id [id ...] [PROGRESS text]: extends the acknowledgment deadline of a consumer's entries.
 var xqTouch = Parsed(Command{
-	Name: "xq.touch", Syntax: "XQ.TOUCH key group consumer IDS numids id [id ...]",
-	Summary:     "Resets the acknowledgment timeout of entries that a consumer is still processing, to prevent their redelivery.",
-	Differences: "Returns a number per ID: 1 on success, or -1 if this consumer does not own the entry (the entry is unchanged).",
-	Since:       "0.2.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of entries in the PEL of the consumer group.",
+	Name: "xq.touch", Syntax: "XQ.TOUCH key group consumer IDS numids id [id ...] [PROGRESS text]",
+	Summary: "Resets the acknowledgment timeout of entries that a consumer is still processing, to prevent their redelivery.",
+	Differences: "Returns a number per ID: 1 on success, or -1 if this consumer does not own the entry or the job was canceled (the entry is unchanged). " +
+		"`PROGRESS` sets the progress of one job in a work queue, at most 1 KiB.",
+	Since: "0.2.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of entries in the PEL of the consumer group.",
 	Level:     2,
-	Arguments: []Argument{KeyArgument, groupArgument, consumerArgument, idsArgument},
-	Arity:     -7, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
+	Arguments: []Argument{KeyArgument, groupArgument, consumerArgument, idsArgument, {Name: "text", Type: "string", Token: "PROGRESS", Optional: true, Since: "0.6.0"}},
+	History:   [][2]string{{"0.6.0", "Added the `PROGRESS` option."}},
+	Forms:     []Form{{Name: "XQ.TOUCH with PROGRESS", Level: feature.JobRecords, Is: hasProgress}},
+	FormerCheck: func(c *Call, args [][]byte) (err error) {
+		if c.BelowLevel(feature.JobRecords) {
+			_, err = parseTouchedIDs(args)
+		}
+		return err
+	},
+	Arity: -7, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:  OneKey(1, "RW", "update"),
 	Class: Log,
 }, parseTouch, runXQTouch, ownsNone)
 
-func parseTouch(args [][]byte) (ids [][]byte, err error) {
+func hasProgress(args [][]byte) bool {
+	return len(args) >= 9 && EqualFold(args[len(args)-2], "progress")
+}
+
+func parseTouch(args [][]byte) ([][]byte, error) {
+	if !hasProgress(args) {
+		return parseTouchedIDs(args)
+	}
+	ids, err := parseTouchedIDs(args[:len(args)-2])
+	if err == nil && len(ids) > 1 {
+		return nil, errors.New("ERR PROGRESS needs exactly one ID")
+	}
+	return ids, cmp.Or(err, checkLength("progress", args[len(args)-1], maxProgress))
+}
+
+func parseTouchedIDs(args [][]byte) (ids [][]byte, err error) {
 	var o nackOptions
 	n := 0
 	if EqualFold(args[4], "ids") {
@@ -38,7 +66,17 @@ func runXQTouch(c *Call, ids [][]byte) error {
 	if err != nil {
 		return err
 	}
+	progress := hasProgress(c.Args)
+	if progress && !q.Policy().Queue() {
+		return errNotQueue
+	}
 	eachOwned(c, q, ids, func(p groups.Pending) int64 {
+		if q.Aborted(p.ID) {
+			return notOwned
+		}
+		if progress {
+			q.RecordProgress(p.ID, string(c.Args[len(c.Args)-1]))
+		}
 		p.Time = c.Now
 		q.Put(p)
 		return 1

@@ -21,7 +21,7 @@ func (g *Group) Check() error {
 	if err := g.checkRows(); err != nil {
 		return err
 	}
-	return errors.Join(g.consumers.check(), g.rules.check())
+	return errors.Join(g.consumers.check(), g.rules.check(), g.checkRecords())
 }
 
 // check verifies invariants 12 and 13 in doc.go. It visits every sub-queue.

@@ -14,10 +14,14 @@ const (
 	formatQueue    = 2
 	formatRules    = 3
 	formatUpgraded = 4
+	formatRecords  = 5
 )
 
 // formatLevels has the feature level of each version.
-var formatLevels = [...]uint32{formatPlain: feature.First, formatQueue: feature.Queues, formatRules: feature.Rules, formatUpgraded: feature.UpgradedRules}
+var formatLevels = [...]uint32{
+	formatPlain: feature.First, formatQueue: feature.Queues, formatRules: feature.Rules, formatUpgraded: feature.UpgradedRules,
+	formatRecords: feature.JobRecords,
+}
 
 // Kinds of blocks.
 const (
@@ -26,11 +30,11 @@ const (
 	valuesBlock    = 3 // only with ORDERBY and without Rules
 )
 
-// A block ends after a fixed number of pending entries, or with the consumer that makes it reach a fixed size, so equal states produce
+// A block ends after a fixed number of pending entries, or with the consumer or record that makes it reach a fixed size, so equal states produce
 // equal bytes.
 const (
-	pendingPerBlock   = 1024
-	consumersBlockEnd = 64 << 10
+	pendingPerBlock = 1024
+	textBlockEnd    = 64 << 10
 )
 
 // NeedsLevel2 reports whether the group has state that release 0.1.0 cannot read.
@@ -41,6 +45,8 @@ func (g *Group) NeedsLevel2() bool {
 // format returns the lowest version that can represent the group.
 func (g *Group) format() byte {
 	switch {
+	case g.Policy().History|g.Policy().HistoryBytes != 0 || g.records.count() > 0:
+		return formatRecords
 	case NeedsLevel5(g):
 		return formatUpgraded
 	case NeedsLevel4(g):
@@ -59,6 +65,9 @@ func laterFields(version byte, t *Tally, p *Policy, hasRules *bool) (all []any) 
 	if version >= formatRules {
 		all = append(all, &t.Skipped, &t.Expired, &t.Epoch, &p.Filter, &p.Fair, &p.FairBy, &p.Prioritized, &p.PriorityBy, &p.Batch,
 			&p.KeyLimit, &p.Rate.Count, &p.Rate.Window, &p.KeyRate.Count, &p.KeyRate.Window, &p.Expire, &p.Exclusive, hasRules)
+	}
+	if version >= formatRecords {
+		all = append(all, &p.History, &p.HistoryBytes)
 	}
 	return all
 }
@@ -81,6 +90,9 @@ func (g *Group) AppendHeader(b []byte) []byte {
 		}
 	}
 	b = appendFields(b, laterFields(version, &g.tally, g.Policy(), new(g.rules != nil)))
+	if version >= formatRecords {
+		b = g.records.appendHeader(b)
+	}
 	return g.rules.appendHeader(b, version)
 }
 
@@ -92,6 +104,13 @@ func (g *Group) ForEachBlock(fn func(block []byte) error) error {
 	if err := eachBlock(pendingBlock, &g.pel.byID, appendPending, fn); err != nil {
 		return err
 	}
+	if err := g.eachRulesBlock(fn); err != nil {
+		return err
+	}
+	return g.records.eachBlock(fn)
+}
+
+func (g *Group) eachRulesBlock(fn func(block []byte) error) error {
 	switch {
 	case g.rules != nil:
 		return g.rules.eachBlock(fn)
@@ -105,7 +124,7 @@ func (g *Group) eachConsumersBlock(fn func(block []byte) error) (err error) {
 	b := []byte{consumersBlock}
 	g.EachConsumer(func(id ConsumerID) bool {
 		b = g.consumers.get(id).appendTo(b)
-		if len(b) >= consumersBlockEnd {
+		if len(b) >= textBlockEnd {
 			err = fn(b)
 			b = b[:1]
 		}
@@ -145,6 +164,21 @@ func eachBlock(kind byte, t *table, pack func(b []byte, r, before *row) []byte, 
 		return err
 	}
 	return fn(b)
+}
+
+// appendDeltas appends each column of a row as a delta from the previous row.
+func (s schema) appendDeltas(b []byte, r, before *row) []byte {
+	for c := range s.cols {
+		b = binary.AppendVarint(b, int64(r[c]-before[c]))
+	}
+	return b
+}
+
+// readDeltas replaces the previous row with the one that appendDeltas has appended.
+func (s schema) readDeltas(d *decode.Reader, r *row) {
+	for c := range s.cols {
+		r[c] += uint64(d.Varint())
+	}
 }
 
 // appendPending appends an entry as a delta from the previous entry. The deltas of times and order numbers may wrap around;

@@ -143,8 +143,8 @@ func (g *Group) DeleteConsumer(id ConsumerID) (dropped int) {
 	if c == nil {
 		return 0
 	}
-	if g.subs != nil {
-		dropped = g.ReleaseConsumer(id) // release the entries instead of dropping them, because others with the same ORDERBY value wait for them
+	if g.subs != nil || g.records.count() > 0 {
+		dropped = g.ReleaseConsumer(id) // release the entries instead of dropping them, because sub-queues and records refer to them
 	} else {
 		dropped = g.pel.dropOwner(id)
 	}

@@ -29,6 +29,12 @@
 //
 // New code calls Rules.Upgrade after it has set a policy. Without that call, a group keeps the behavior of release 0.4.0 (legacy.go).
 //
+// # Records of jobs
+//
+// Group.Job derives the state of an unfinished job from the PEL and the group's position. Records add what those cannot tell: the
+// last error and the progress of pending jobs and, with Policy.History, finished jobs and the names of their schedules (records.go).
+// Ack leaves no record; Finish, FinishDead and Abort do. Any record can be dropped without changing a delivery.
+//
 // # Invariants
 //
 //  1. The three tables have the same entries: each entry has one row in each table, and the columns agree.
@@ -62,6 +68,8 @@
 //
 //  13. Only a group with EXCLUSIVE has an owner, which is one of its consumers.
 //
+//  14. Only a work queue has records. An aborted entry is in flight. Any other pending entry has no record as a finished job.
+//
 // Check verifies all invariants except 9, which would require the stream, and 11.
 //
 // An unowned entry can be held (delayed) until it is due. Its time row is then in a separate table, held, instead of byTime. An entry
@@ -73,7 +81,7 @@
 // are varints; s marks signed (zigzag) ones. Equal states produce equal blocks.
 //
 //	header:    version (byte, 1; 2 for work queues; 3 for delivery rules; 4 for upgraded rules or parked
-//	           entries), last-delivered ms, seq, entries-read s, next order,
+//	           entries; 5 for records), last-delivered ms, seq, entries-read s, next order,
 //	           next consumer, number of consumers, number of pending entries
 //	           version 2 continues: deliveries, redeliveries, acked, dead; ackwait, first and
 //	           longest backoff, max deliveries, max in flight, consumeridle, groupidle;
@@ -83,6 +91,8 @@
 //	           0 or 1 for a flag, and length-prefixed texts. The ID at the start is that of the
 //	           last entry examined
 //	           version 4 has further fields in Rules.fields
+//	           version 5 has, before Rules.fields: history, historybytes, the number of records,
+//	           and unless that is 0, the ID at which the check of names continues
 //	consumers: kind (byte, 1), then each: length of the name, name, ID, seen time s, active time s
 //	pending:   kind (byte, 2), then each: ms delta, seq (a delta if the ms is unchanged), owner,
 //	           time delta s, count s, order delta s; deltas are relative to the previous entry,
@@ -92,6 +102,9 @@
 //	           hash of the value (8 bytes); not with Rules
 //	rules:     kind (byte, 4 to 11, see Rules.stored), then for each row of that table, each
 //	           column as a delta s from the previous row of the block
+//	records:   kind (byte, 12 for aborted and 13 for finished jobs), then rows as for rules; or
+//	           kind (byte, 14 for pending jobs, 15 for finished jobs, 16 for names), then for
+//	           each job the fields that detail.fields lists
 //
 // The format has no checksum; package storage adds one per section.
 //

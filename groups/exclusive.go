@@ -41,10 +41,11 @@ func (r *Rules) leaseDue(consumer ConsumerID, began int64) int64 {
 }
 
 // acquire renews the consumer's lease, or makes it the owner if the lease of another one has lapsed.
-func (r *Rules) acquire(consumer ConsumerID, now, began int64) {
-	if r.g.Policy().Exclusive && consumer != r.owner && r.leaseDue(consumer, began) <= now {
+func (st *Step) acquire(consumer ConsumerID) {
+	r, now := st.r, st.Now
+	if r.g.Policy().Exclusive && consumer != r.owner && r.leaseDue(consumer, st.Began) <= now {
 		if first, ok := r.FirstInFlight(r.owner); ok {
-			r.g.NoteTimeout(first, now)
+			st.noteTimeout(first)
 			r.AbandonRead(first)
 			r.g.Put(r.timedOut(first, now))
 		}

@@ -25,6 +25,7 @@ type Group struct {
 	freeAt      int64      // earliest time at which an idle consumer may be deleted; see TakeFree
 	subs        *subqueues // nil without ORDERBY, FAIRBY and PRIORITYBY
 	rules       *Rules
+	records     *records // nil before the first one
 	skip        *skipMarks
 	timeouts    *timeouts // nil before the first one
 	load        *loader   // nil once a restored group is complete
@@ -46,6 +47,7 @@ func (g *Group) Clone() *Group {
 	c.pel = g.pel.clone()
 	c.consumers = g.consumers.clone()
 	c.subs, c.rules = g.subs.clone(&c), g.rules.clone(&c)
+	c.records = g.records.clone()
 	c.skip = g.skip.clone()
 	if g.load != nil {
 		c.load = new(*g.load)
@@ -85,7 +87,7 @@ func (g *Group) SetEntriesRead(n int64) { g.entriesRead = max(n, unknown) }
 
 // Bytes returns the memory used by the group, in O(1).
 func (g *Group) Bytes() int64 {
-	return groupOverhead + g.pel.byID.bytes + g.pel.byOwner.bytes + g.pel.byTime.bytes + g.pel.held.bytes + g.consumers.bytes + g.policy.bytes() + g.subs.bytes() + g.rules.bytes()
+	return groupOverhead + g.pel.byID.bytes + g.pel.byOwner.bytes + g.pel.byTime.bytes + g.pel.held.bytes + g.consumers.bytes + g.policy.bytes() + g.subs.bytes() + g.rules.bytes() + g.records.memory()
 }
 
 // Len returns the number of pending entries, including unowned ones.
@@ -106,7 +108,7 @@ func (g *Group) Get(id streams.ID) (Pending, bool) {
 
 // Put inserts a pending entry, or replaces the entry with the same ID, whichever consumer owns it. In the time order, the entry
 // follows all entries with the same time. An entry without an owner is queued for redelivery, immediately or at its Due time, and its
-// Time is set to 0.
+// Time is set to 0; if it was aborted, it is removed instead.
 //
 // The owner must be NoOwner or a consumer of the group. Otherwise Put panics before it changes anything, because no command could
 // reach an entry of a missing consumer.
@@ -150,13 +152,23 @@ func (g *Group) put(p Pending, value uint64, how delivery) {
 	if replaced && p.Owner == NoOwner && ConsumerID(old[idOwner]) != NoOwner {
 		g.rules.releaseLater(old.pending())
 	}
+	if g.records != nil {
+		g.recordPut(old.pending(), p, replaced)
+	}
 }
 
 // Ack removes the pending entry with this ID, whichever consumer owns it. It returns false if there is no such entry.
 func (g *Group) Ack(id streams.ID) bool {
+	_, ok := g.removePending(id)
+	g.records.removed(id)
+	return ok
+}
+
+// removePending is like Ack, but leaves the records to the caller.
+func (g *Group) removePending(id streams.ID) (Pending, bool) {
 	old, ok := g.pel.remove(id)
 	if !ok {
-		return false
+		return Pending{}, false
 	}
 	g.countPending(ConsumerID(old[idOwner]), -1)
 	if g.rules != nil {
@@ -165,7 +177,7 @@ func (g *Group) Ack(id streams.ID) bool {
 	if g.subs != nil {
 		g.subs.removed(old.pending())
 	}
-	return true
+	return old.pending(), true
 }
 
 // countPending adds n to the pending count of a consumer or, for NoOwner, to the count of unassigned entries.

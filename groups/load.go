@@ -26,7 +26,8 @@ type loader struct {
 	anyRow    bool
 	version   byte
 	ruleRows  uint64 // number of rows still to be added to the Rules
-	lastKind  byte   // the kind of block and the key of the last such row
+	records   uint64 // number of records still to be added
+	lastKind  byte   // the kind of block and the key of the last such row or record
 	lastKey   key
 }
 
@@ -56,6 +57,9 @@ func NewFromHeader(b []byte) (*Group, error) {
 	g := New(last, entriesRead)
 	g.tally, g.seen = tally, seen
 	g.SetPolicy(policy)
+	if version >= formatRecords {
+		load.records = g.readRecordsHeader(&d)
+	}
 	if hasRules {
 		readFields(&d, g.EnableRules().fields(&load.ruleRows, version))
 	}
@@ -89,6 +93,8 @@ func (g *Group) AddBlock(b []byte) error {
 	case kind == pendingBlock:
 		return g.addPending(&d)
 	case g.load.consumers > 0 || g.load.pending > 0:
+	case kind >= abortedBlock && g.records != nil:
+		return g.addRecords(kind, &d)
 	case g.rules != nil:
 		return g.rules.addBlock(kind, &d)
 	case kind == valuesBlock && g.subs != nil:
@@ -102,8 +108,8 @@ func (g *Group) Complete() error {
 	if l := g.load; l != nil && (l.consumers > 0 || l.pending > 0) {
 		return corrupt("%d consumers and %d pending entries are missing", l.consumers, l.pending)
 	}
-	if l := g.load; l != nil && l.ruleRows > 0 {
-		return corrupt("%d rows of the delivery rules are missing", l.ruleRows)
+	if l := g.load; l != nil && (l.ruleRows > 0 || l.records > 0) {
+		return corrupt("%d rows of the delivery rules and %d records are missing", l.ruleRows, l.records)
 	}
 	if l := g.load; l != nil && g.format() != l.version && max(g.format(), l.version) >= formatUpgraded {
 		return corrupt("format version %d does not fit the contents", l.version)

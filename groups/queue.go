@@ -29,6 +29,9 @@ type Policy struct {
 	// ConsumerIdle is how long a consumer without pending entries may be idle before it is deleted, in ms. 0 means no limit. GroupIdle
 	// is how long all consumers may be idle before the group is deleted.
 	ConsumerIdle, GroupIdle int64
+	// History is how long a work queue keeps the records of finished jobs, in ms. HistoryBytes limits all of its records; 0 means
+	// DefaultHistoryBytes.
+	History, HistoryBytes int64
 
 	// The fields below are delivery rules, which a Step applies. Zero disables a rule. All but Filter need AckWait.
 
@@ -105,6 +108,7 @@ func (g *Group) SetPolicy(p Policy) {
 	if p.GroupIdle == 0 {
 		g.seen = 0
 	}
+	g.reconfigureRecords()
 	if g.rules != nil || p.NeedsRules() {
 		g.EnableRules().reconfigure(was)
 	}

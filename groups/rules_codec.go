@@ -120,14 +120,7 @@ func (r *Rules) appendHeader(b []byte, version byte) []byte {
 
 func (r *Rules) eachBlock(fn func(block []byte) error) error {
 	for i, t := range r.stored() {
-		kind := byte(queuedBlock + i)
-		appendRow := func(b []byte, r, before *row) []byte {
-			for c := range t.cols {
-				b = binary.AppendVarint(b, int64(r[c]-before[c]))
-			}
-			return b
-		}
-		if err := eachBlock(kind, t, appendRow, fn); err != nil {
+		if err := eachBlock(byte(queuedBlock+i), t, t.appendDeltas, fn); err != nil {
 			return err
 		}
 	}
@@ -142,9 +135,7 @@ func (r *Rules) addBlock(kind byte, d *decode.Reader) error {
 	}
 	t := tables[kind-queuedBlock]
 	for next := (row{}); len(d.Rest) > 0; l.ruleRows-- {
-		for c := range t.cols {
-			next[c] += uint64(d.Varint())
-		}
+		t.readDeltas(d, &next)
 		k := t.keyOf(&next)
 		if d.Failed || l.ruleRows == 0 || kind == l.lastKind && k.compare(&l.lastKey) <= 0 || !r.validRow(kind, &next) {
 			return corrupt("row %v in a block of kind %d", next, kind)

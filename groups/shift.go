@@ -18,6 +18,9 @@ func (g *Group) Shift(ms int64) {
 		r.staleReadsUntil = by.of(r.staleReadsUntil)
 		r.window = r.window.shifted(by)
 	}
+	if g.records != nil {
+		g.records.offset += ms
+	}
 	if s := g.subs; s != nil {
 		s.window = s.window.shifted(by)
 	}

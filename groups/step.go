@@ -38,6 +38,7 @@ type Step struct {
 	Budget      int   // decreases with the work done
 	KeepExpired bool  // Maintain leaves expired and parked entries alone
 	Parks       bool  // a read parks the entries that ShouldPark reports
+	Records     bool  // a timeout becomes the error of its job
 	// MaxValues is the number of deliverable values at which ORDERBY stops looking ahead, or 0 for no limit.
 	MaxValues int
 
@@ -96,7 +97,7 @@ func (st *Step) finish() {
 // Read delivers entries, and returns their number.
 func (st *Step) Read(r *Rules, to Reader) (n int64) {
 	st.begin(r)
-	r.acquire(to.Consumer, st.Now, st.Began)
+	st.acquire(to.Consumer)
 	limit := r.Allowance(st.Now)
 	if to.Limit >= 0 {
 		limit = min(limit, to.Limit)
@@ -198,7 +199,7 @@ func (st *Step) releaseDue() {
 		p, _ := st.g.Get(id)
 		released := p.Released(p.Count)
 		if p.Owner != NoOwner {
-			st.g.NoteTimeout(p, st.Now)
+			st.noteTimeout(p)
 			st.r.releaseSuspects(p, st.Now-st.g.policy.AckWait)
 			released = st.r.timedOut(p, st.Now)
 		}
@@ -326,7 +327,7 @@ func (st *Step) deliver(c candidate, to Reader) {
 	}
 	st.consume(c)
 	if c.source == inPEL || !to.NoAck {
-		st.g.NoteTimeout(c.Pending, st.Now)
+		st.noteTimeout(c.Pending)
 		st.g.put(c.Redelivered(to.Consumer, st.Now), c.value, how)
 		return
 	}

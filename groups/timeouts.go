@@ -21,10 +21,21 @@ const (
 	timeoutReported = 60_000
 )
 
+func (g *Group) outlasts(p Pending, now int64) bool {
+	return p.Owner != NoOwner && g.policy.Queue() && p.Idle(now) >= g.policy.AckWait && !g.Aborted(p.ID)
+}
+
+func (st *Step) noteTimeout(p Pending) {
+	st.g.NoteTimeout(p, st.Now)
+	if st.Records {
+		st.g.RecordTimeout(p, st.Now)
+	}
+}
+
 // NoteTimeout records a timeout if an entry has been in flight for AckWait. It is called before the
 // entry is taken from its consumer.
 func (g *Group) NoteTimeout(p Pending, now int64) {
-	if p.Owner == NoOwner || !g.policy.Queue() || p.Idle(now) < g.policy.AckWait {
+	if !g.outlasts(p, now) {
 		return
 	}
 	rounds := 1

@@ -1827,7 +1827,11 @@ type QueueSettings struct {
 	ConsumerIdleMs *int64 `protobuf:"varint,19,opt,name=consumer_idle_ms,json=consumerIdleMs,proto3,oneof" json:"consumer_idle_ms,omitempty"`
 	GroupIdleMs    *int64 `protobuf:"varint,20,opt,name=group_idle_ms,json=groupIdleMs,proto3,oneof" json:"group_idle_ms,omitempty"`
 	// Confirms that max_in_flight and rate apply to each shard of a topic.
-	PerShard      *bool `protobuf:"varint,21,opt,name=per_shard,json=perShard,proto3,oneof" json:"per_shard,omitempty"`
+	PerShard *bool `protobuf:"varint,21,opt,name=per_shard,json=perShard,proto3,oneof" json:"per_shard,omitempty"`
+	// How long the states and results of finished jobs are kept. 0 ends the history.
+	HistoryMs *int64 `protobuf:"varint,22,opt,name=history_ms,json=historyMs,proto3,oneof" json:"history_ms,omitempty"`
+	// The limit on all records of jobs. Default: 64 MiB.
+	HistoryBytes  *int64 `protobuf:"varint,23,opt,name=history_bytes,json=historyBytes,proto3,oneof" json:"history_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2007,6 +2011,20 @@ func (x *QueueSettings) GetPerShard() bool {
 		return *x.PerShard
 	}
 	return false
+}
+
+func (x *QueueSettings) GetHistoryMs() int64 {
+	if x != nil && x.HistoryMs != nil {
+		return *x.HistoryMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetHistoryBytes() int64 {
+	if x != nil && x.HistoryBytes != nil {
+		return *x.HistoryBytes
+	}
+	return 0
 }
 
 type GetSettingsRequest struct {
@@ -2441,7 +2459,7 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\"/\n" +
 	"\x13DeleteGroupResponse\x12\x18\n" +
-	"\adeleted\x18\x01 \x01(\bR\adeleted\"\xf6\b\n" +
+	"\adeleted\x18\x01 \x01(\bR\adeleted\"\xe5\t\n" +
 	"\rQueueSettings\x12#\n" +
 	"\vack_wait_ms\x18\x01 \x01(\x03H\x00R\tackWaitMs\x88\x01\x01\x12-\n" +
 	"\x10backoff_first_ms\x18\x02 \x01(\x03H\x01R\x0ebackoffFirstMs\x88\x01\x01\x121\n" +
@@ -2466,7 +2484,10 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x06filter\x18\x12 \x03(\tR\x06filter\x12-\n" +
 	"\x10consumer_idle_ms\x18\x13 \x01(\x03H\x11R\x0econsumerIdleMs\x88\x01\x01\x12'\n" +
 	"\rgroup_idle_ms\x18\x14 \x01(\x03H\x12R\vgroupIdleMs\x88\x01\x01\x12 \n" +
-	"\tper_shard\x18\x15 \x01(\bH\x13R\bperShard\x88\x01\x01B\x0e\n" +
+	"\tper_shard\x18\x15 \x01(\bH\x13R\bperShard\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"history_ms\x18\x16 \x01(\x03H\x14R\thistoryMs\x88\x01\x01\x12(\n" +
+	"\rhistory_bytes\x18\x17 \x01(\x03H\x15R\fhistoryBytes\x88\x01\x01B\x0e\n" +
 	"\f_ack_wait_msB\x13\n" +
 	"\x11_backoff_first_msB\x15\n" +
 	"\x13_backoff_longest_msB\x11\n" +
@@ -2491,7 +2512,9 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x11_consumer_idle_msB\x10\n" +
 	"\x0e_group_idle_msB\f\n" +
 	"\n" +
-	"_per_shard\"B\n" +
+	"_per_shardB\r\n" +
+	"\v_history_msB\x10\n" +
+	"\x0e_history_bytes\"B\n" +
 	"\x12GetSettingsRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\"\x93\x01\n" +

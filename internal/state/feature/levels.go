@@ -94,5 +94,6 @@ const (
 	ColdLimits      = 6 // Logged commands can read as many cold entries as reads can.
 	WholeBlockTrim  = 6 // A trim with ~ removes only whole cold blocks.
 	RepackKeepsSize = 6 // Rewriting or loading a pack never increases the size that MAXBYTES limits.
+	JobRecords      = 6 // Work queues record the errors, progress and outcomes of jobs, and jobs can be canceled.
 	ColdTrimmed     = 6 // A shard records the last cold entry that it has trimmed, not the ID below the next entry.
 )

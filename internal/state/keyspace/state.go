@@ -82,13 +82,17 @@ func (st *State) Begin(index uint64, ordinal uint32) {
 
 // End ends a command, including each command that a script calls. If a consumer has lost its last pending entry, End schedules
 // maintenance of its stream for the time at which the idle consumer may be deleted. The argument soon (Unix ms) is the earliest time
-// that it schedules.
+// that it schedules. End also limits the records of jobs, and schedules their expiry.
 func (st *State) End(soon int64) {
 	for _, c := range st.changes {
 		if c.group == nil || c.group.removed || c.stream.removed {
 			continue
 		}
 		if at := c.group.group.TakeFree(); at != 0 {
+			c.stream.RequestMaintenance(max(at, soon))
+		}
+		c.group.group.LimitRecords(c.stream.Shards())
+		if at := c.group.group.NextRecordExpiry(c.stream.Shards()); at != 0 {
 			c.stream.RequestMaintenance(max(at, soon))
 		}
 	}

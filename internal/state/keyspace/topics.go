@@ -164,3 +164,11 @@ func (rs *restorer) role(kind uint8, body []byte) (err error) {
 
 // InTopic reports whether the stream is the definition or a shard of a topic. s may be nil.
 func (s *StreamValue) InTopic() bool { return s.Shard() != nil || s.Definition() != nil }
+
+// Shards returns the number of shards in the topic of a shard, and 1 for any other stream.
+func (s *StreamValue) Shards() int {
+	if shard := s.Shard(); shard != nil {
+		return shard.Shards
+	}
+	return 1
+}

@@ -157,6 +157,16 @@ var Group = Table{
 		Flag: "exclusive", Usage: "deliver to a single active consumer",
 		Input: Input{Name: "exclusive", Label: "One active consumer"},
 	}}, Queue: true, Excludes: []string{"FAIRBY", "PRIORITYBY"}},
+	{Token: "HISTORY", Level: feature.JobRecords, Label: "Job history", Queue: true, Sticky: true, Values: []Value{{
+		Kind: Millis, Max: NoLimit, Field: "History", API: "history_ms",
+		Flag: "history", Usage: "keep the state and result of finished jobs for this `duration`",
+		Input: Input{"history", "Keep finished jobs for (s)", "none", Second},
+	}}},
+	{Token: "HISTORYBYTES", Level: feature.JobRecords, Label: "Max history size", Queue: true, Sticky: true, Values: []Value{{
+		Kind: Bytes, Min: 1024, Max: NoLimit, Field: "HistoryBytes", API: "history_bytes",
+		Flag: "history-bytes", Usage: "limit the records of jobs to this `size` (default: 64 MiB)",
+		Input: Input{"historysize", "Max history size (MB)", "67", megabyte},
+	}}},
 	PerShard,
 }
 

@@ -1,0 +1,76 @@
+package commands
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// The errors of attempts for which no worker has sent one. They are part of the replicated state.
+const (
+	errorWithoutText = "failed without an error message"
+	errorAbandoned   = "abandoned: the consumer was deleted or restarted, or the job was claimed"
+	errorExpired     = "expired: not finished within EXPIRE"
+)
+
+// maxExpiredRecords is how many records of jobs one log entry drops, across all maintained streams.
+const maxExpiredRecords = 8192
+
+// recordFailure records the error of a job that a consumer releases.
+func recordFailure(c *Call, g *groups.Group, id streams.ID, r release) {
+	if c.Level >= feature.JobRecords && (r.mode != nackSilent || r.text != "") {
+		g.RecordError(id, cmp.Or(strings.Clone(clip.Text(r.text, maxDeadError)), errorWithoutText))
+	}
+}
+
+// recordUnanswered records the error of a job in flight whose attempt ends without a report from its consumer.
+func recordUnanswered(c *Call, g *groups.Group, p groups.Pending) {
+	if p.Owner != groups.NoOwner && c.Level >= feature.JobRecords && g.Policy().Queue() && !g.RecordTimeout(p, c.Now) {
+		g.RecordError(p.ID, errorAbandoned)
+	}
+}
+
+// recordDeletedConsumer calls recordUnanswered for the jobs that a consumer has presumably started.
+func recordDeletedConsumer(c *Call, g *groups.Group, consumer groups.ConsumerID) {
+	follows := g.Rules().Followers(consumer)
+	g.AscendOwner(consumer, streams.MinID, func(p groups.Pending) bool {
+		if !follows(p.ID) {
+			recordUnanswered(c, g, p)
+		}
+		return true
+	})
+}
+
+// recordName lets XQ.JOB find the entry that a schedule has added.
+func recordName(s *keyspace.StreamValue, name string, id streams.ID) {
+	s.EachGroup(func(group string, g *groups.Group) bool {
+		if g.Policy().History > 0 {
+			s.GroupForWrite([]byte(group)).NameJob(s.Stream, name, id)
+		}
+		return true
+	})
+}
+
+// expireRecords enforces HISTORY and HISTORYBYTES for the groups of a stream, and schedules the next pass.
+func expireRecords(c *Call, s *keyspace.StreamValue, t *streamMaintenance) {
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		at := g.NextRecordExpiry(s.Shards())
+		if at != 0 && at <= c.Now {
+			g = s.GroupForWrite([]byte(name))
+			t.records -= g.ExpireRecords(c.Now, s.Shards(), t.records)
+			at = g.NextRecordExpiry(s.Shards())
+		}
+		switch {
+		case at > c.Now:
+			s.RequestMaintenance(max(at, c.Now+retainEvery))
+		case at != 0:
+			s.RequestMaintenance(c.Now)
+		}
+		return true
+	})
+}

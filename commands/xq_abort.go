@@ -1,0 +1,100 @@
+package commands
+
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// XQ.ABORT key id [id ...]: cancels jobs in all work queues of a stream.
+var xqAbort = Parsed(Command{
+	Name: "xq.abort", Syntax: "XQ.ABORT key id [id ...]",
+	Summary: "Cancels jobs and deletes their entries, for all consumer groups.",
+	Differences: "Returns a number per ID: 1 if a work queue had not finished the job, or 0 (the entry is unchanged). For a running job, " +
+		"the next XQ.TOUCH returns -1.",
+	Since: "0.6.0", Group: "queue", Complexity: "O(log N) for each ID and group, with N being the number of entries and records.",
+	Level:     feature.JobRecords,
+	Arguments: []Argument{KeyArgument, {Name: "id", Type: "string", Multiple: true}},
+	Arity:     -3, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
+	Keys:     OneKey(1, "RW", "delete"),
+	Class:    Log,
+	Prefetch: func(t *Prefetcher, args [][]byte) { t.named(t.stream(args[1]), args[2:], streams.PackEntries) },
+}, parseXQAbort, runXQAbort, quietXQAbort)
+
+func parseXQAbort(args [][]byte) ([]streams.ID, error) {
+	ids := make([]streams.ID, len(args)-2)
+	for i, a := range args[2:] {
+		ids[i], _ = streams.ParseID(a, 0)
+	}
+	return ids, checkIDs(args[2:])
+}
+
+func runXQAbort(c *Call, ids []streams.ID) error {
+	k, s, err := c.streamToChange(c.Args[1])
+	if err != nil {
+		return err
+	}
+	c.Out = wire.AppendArray(c.Out, len(ids))
+	deleted := false
+	for _, id := range ids {
+		queues := unfinishedIn(c, s, id)
+		for _, name := range queues {
+			s.GroupForWrite([]byte(name)).Abort(id, c.Now)
+		}
+		if len(queues) > 0 {
+			deleted = deleteFromStream(s, id) || deleted
+			c.SignalKey(k, c.Args[1]) // the job may have held back others
+		}
+		c.Out = wire.AppendInt(c.Out, int64(min(len(queues), 1)))
+	}
+	if deleted {
+		c.DB.Touch(k)
+		c.Notify(EventStream, "xdel", c.Args[1])
+	}
+	return nil
+}
+
+// unfinishedIn returns the names of the work queues that have not finished a job. s may be nil.
+func unfinishedIn(c *Call, s *keyspace.StreamValue, id streams.ID) (names []string) {
+	if s == nil {
+		return nil
+	}
+	c.Cost += s.NumGroups()
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		if !g.Policy().Queue() {
+			return true
+		}
+		if state := g.Job(s.Stream, id, c.Now, c.LeaderSince).State; state.Active() || state == groups.JobParked {
+			names = append(names, name)
+		}
+		return true
+	})
+	return names
+}
+
+func quietXQAbort(c *Call, ids []streams.ID) bool {
+	s, known := c.quietStream(c.Args[1])
+	return known && !slices.ContainsFunc(ids, func(id streams.ID) bool { return unfinishedIn(c, s, id) != nil })
+}
+
+// abortedInFlight reports whether a worker of any group still has a job that was canceled.
+func abortedInFlight(s *keyspace.StreamValue, id streams.ID) (found bool) {
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		found = g.Aborted(id)
+		return !found
+	})
+	return found
+}
+
+// mayStillRun reports whether a job was canceled in flight, and its ACKWAIT has not ended. A claim must not drop it as a deleted entry.
+func mayStillRun(c *Call, g *groups.Group, id streams.ID) bool {
+	if !g.Aborted(id) {
+		return false
+	}
+	p, _ := g.Get(id)
+	return c.Now-max(p.Time, c.LeaderSince) < g.Policy().AckWait
+}

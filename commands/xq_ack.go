@@ -1,0 +1,78 @@
+package commands
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// XQ.ACK key group id result [id result ...]: like XACK, with a result for each job.
+var xqAck = Parsed(Command{
+	Name: "xq.ack", Syntax: "XQ.ACK key group id result [id result ...]",
+	Summary: "Acknowledges jobs with their results, and returns the number acknowledged.",
+	Differences: "A result has at most 64 KiB, and is kept only if the queue has HISTORY. The first acknowledgment wins: a job that is " +
+		"finished or cancelled is not counted, and keeps its state.",
+	Since: "0.6.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of pending entries and records.",
+	Level: feature.JobRecords,
+	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "block", Multiple: true, Args: []Argument{
+		{Name: "id", Type: "string"}, {Name: "result", Type: "string"},
+	}}},
+	Arity: -5, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
+	Keys:   OneKey(1, "RW", "update"),
+	Class:  Log,
+	stores: func(args [][]byte) [][]byte { return args[3:] },
+	Prefetch: func(t *Prefetcher, args [][]byte) {
+		ids, _ := parseXQAck(args)
+		prefetchAcked(t, slices.Concat(args[:3], ids))
+	},
+}, parseXQAck, runXQAck, nonePending)
+
+// The limits of a job's texts, in bytes.
+const (
+	maxResult   = 64 << 10
+	maxProgress = 1 << 10
+)
+
+func checkLength(what string, text []byte, limit int) error {
+	if len(text) > limit {
+		return fmt.Errorf("ERR the %s has %d bytes; the limit is %d", what, len(text), limit)
+	}
+	return nil
+}
+
+func parseXQAck(args [][]byte) (ids [][]byte, err error) {
+	if len(args)%2 == 0 {
+		return nil, fmt.Errorf("%w: each ID needs a result", ErrSyntax)
+	}
+	for job := range slices.Chunk(args[3:], 2) {
+		ids = append(ids, job[0])
+		err = cmp.Or(err, checkLength("result", job[1], maxResult))
+	}
+	return ids, cmp.Or(checkIDs(ids), err)
+}
+
+func runXQAck(c *Call, ids [][]byte) error {
+	k, s, err := c.streamOrMiss(c.Args[1])
+	if err != nil {
+		return err
+	}
+	var acked []streams.ID
+	if g := c.groupToChange(s, c.Args[2]); g != nil && c.Applying {
+		for i, a := range ids {
+			result := c.Args[4+2*i]
+			if result == nil {
+				result = []byte{} // nil means no result
+			}
+			if id, _ := streams.ParseID(a, 0); acknowledge(c, g, id, result) {
+				acked = append(acked, id)
+			}
+		}
+		noteAcked(c, k, s, g, acked)
+	}
+	c.Out = wire.AppendInt(c.Out, int64(len(acked)))
+	return nil
+}

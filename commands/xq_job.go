@@ -1,0 +1,131 @@
+package commands
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// XQ.JOB key group <id | NAME name>: the state of a job in a work queue.
+var xqJob = Parsed(Command{
+	Name: "xq.job", Syntax: "XQ.JOB key group <id | NAME name>",
+	Summary: "Returns the state of a job in a work queue, with its error, progress or result.",
+	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
+		"and `revision`. What does not apply is null. `NAME` selects a schedule or, with HISTORY, the latest job that it has added.",
+	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
+	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "oneof", Args: []Argument{
+		{Name: "id", Type: "string"}, {Name: "name", Type: "string", Token: "NAME"},
+	}}},
+	Arity: -4, Flags: ReadOnly | Fast, Categories: CatRead | CatStream | CatFast,
+	Keys:  OneKey(1, "RO", "access"),
+	Class: Read,
+}, parseXQJob, runXQJob, nil)
+
+var errNotQueue = errors.New("ERR the group is not a work queue: set ACKWAIT with XQ.ALTER")
+
+// jobQuery holds the arguments of XQ.JOB.
+type jobQuery struct {
+	id     streams.ID
+	byName bool
+	name   []byte
+}
+
+func parseXQJob(args [][]byte) (o jobQuery, err error) {
+	o.byName = EqualFold(args[3], "name")
+	switch {
+	case o.byName && len(args) == 5:
+		o.name = args[4]
+	case o.byName || len(args) > 4:
+		err = ErrSyntax
+	default:
+		o.id, err = parseID(args[3])
+	}
+	return o, err
+}
+
+func runXQJob(c *Call, o jobQuery) error {
+	s, err := c.Stream(c.Args[1])
+	if err != nil {
+		return err
+	}
+	if s == nil || s.Group(c.Args[2]) == nil {
+		return noSuchKeyOrGroup(c.Args[1], c.Args[2])
+	}
+	g := s.Group(c.Args[2])
+	if !g.Policy().Queue() {
+		return errNotQueue
+	}
+	j := o.find(c, s, g)
+	c.Out = wire.AppendMap(c.Out, c.Proto, jobFields+1)
+	c.Out = appendJobFields(c.Out, c.Proto, g, &j)
+	appendField(c, "revision")
+	c.Out = wire.AppendBulkString(c.Out, jobRevision(g, &j))
+	return nil
+}
+
+// find returns the job. A name selects the next occurrence of a repeating schedule only while its latest job is unknown.
+func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) groups.Job {
+	if !o.byName {
+		return g.Job(s.Stream, o.id, c.Now, c.LeaderSince)
+	}
+	next := s.Scheduled().Get(string(o.name))
+	if id, ok := g.NamedJob(string(o.name)); ok && (next == nil || next.Every > 0 || next.Cron != nil) {
+		if j := g.Job(s.Stream, id, c.Now, c.LeaderSince); j.State != groups.JobUnknown {
+			return j
+		}
+	}
+	if next != nil {
+		return groups.Job{State: groups.JobScheduled, Due: next.At}
+	}
+	return groups.Job{Attempts: -1}
+}
+
+func jobRevision(g *groups.Group, j *groups.Job) string {
+	return fmt.Sprintf("%016x", xxh3.Hash(appendJobFields(make([]byte, 0, 512), wire.RESP2, g, j)))
+}
+
+// jobFields is the number of fields that appendJobFields appends.
+const jobFields = 11
+
+func appendJobFields(b []byte, proto wire.Proto, g *groups.Group, j *groups.Job) []byte {
+	field := func(name string, applies bool) bool {
+		b = wire.AppendBulkString(b, name)
+		if !applies {
+			b = wire.AppendNull(b, proto)
+		}
+		return applies
+	}
+	text := func(name string, value *string, applies bool) {
+		if field(name, applies) {
+			b = wire.AppendBulkString(b, *value)
+		}
+	}
+	number := func(name string, value int64, applies bool) {
+		if field(name, applies) {
+			b = wire.AppendInt(b, value)
+		}
+	}
+	id := func(name string, value streams.ID) {
+		if field(name, !value.IsZero()) {
+			b = appendID(b, value)
+		}
+	}
+	id("id", j.ID)
+	text("state", new(j.State.String()), true)
+	number("attempts", j.Attempts, j.Attempts >= 0)
+	text("consumer", new(g.Name(j.Consumer)), j.Consumer != groups.NoOwner)
+	number("due", j.Due, j.Due != 0)
+	number("finished", j.Finished, j.Finished != 0)
+	text("error", &j.Error, j.Error != "")
+	text("progress", j.Progress, j.Progress != nil)
+	text("result", j.Result, j.Result != nil)
+	id("dead-id", j.DeadID)
+	id("redriven-as", j.RedrivenAs)
+	return b
+}

@@ -1,0 +1,221 @@
+package commands_test
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/testing/must"
+)
+
+// The jobs 1 to 3 have the value a, and job 4 has b. J stands for XQ.JOB jobs g.
+var jobStories = []struct{ name, settings, lines string }{
+	{"a job from start to result", "HISTORY 60000 BACKOFF 100 100", `
+		XQ.SET jobs MAXLEN 0 ACKED
+		J 1 => "waiting", "attempts", 0, "consumer", nil
+		J 9 => "unknown", "attempts", nil
+		R c
+		XQ.TOUCH jobs g c IDS 1 1 PROGRESS half
+		XQ.TOUCH jobs g d IDS 1 1 PROGRESS all => [-1]
+		XQ.TOUCH jobs g c IDS 1 1
+		J 1 => "running", "attempts", 1, "consumer", "c", "due", nil, "finished", nil, "error", nil, "progress", "half"
+		XQ.NACK jobs g c FAIL IDS 1 1 ERROR boom
+		J 1 => "retrying", "attempts", 1, "consumer", nil, "due", 1
+		PASS 200
+		R c => 1-0
+		J 1 => "error", "boom", "progress", nil
+		XQ.ACK jobs g 1 first 1 second => 1
+		XQ.ACK jobs g 1 third => 0
+		XLEN jobs => 3
+		J 1 => "done", "attempts", 2, "consumer", "c"
+		J 1 => "error", nil, "progress", nil, "result", "first"
+		PASS 60000
+		J 1 => "unknown"`},
+	{"done is never inferred", "HISTORY 60000", `
+		XREADGROUP GROUP g c COUNT 1 NOACK STREAMS jobs >
+		R c
+		XDELEX jobs DELREF IDS 1 2
+		R c
+		XACKDEL jobs g IDS 1 3
+		XGROUP SETID jobs g $
+		J 1 => "unknown"
+		J 2 => "unknown"
+		J 3 => "done"
+		J 4 => "unknown"`},
+	{"without a history, only unfinished jobs are known", "", `
+		R c
+		PASS 1000
+		J 1 => "retrying", "attempts", 1, "consumer", nil, "due", nil, "finished", nil, "error", "timed out
+		R d => 1-0
+		J 1 => "running", "attempts", 2, "consumer", "d", "due", nil, "finished", nil, "error", "timed out
+		XGROUP DELCONSUMER jobs g d
+		J 1 => "error", "abandoned
+		R c
+		XQ.NACK jobs g c FATAL IDS 1 1 ERROR bad
+		J 1 => "parked", "attempts", 3, "consumer", nil, "due", nil, "finished", nil, "error", "bad"
+		XQ.ACK jobs g 1 result => 1
+		J 1 => "unknown"`},
+	{"a seek and a filter", "HISTORY 60000 FAIRBY k FILTER k a", `
+		R c
+		XACK jobs g 1
+		J 2 => "waiting"
+		J 4 => "unknown"
+		XGROUP SETID jobs g 0
+		J 1 => "waiting"
+		R c => 1-0
+		XDEL jobs 1
+		J 1 => "running"
+		PASS 1000
+		J 1 => "unknown"`},
+	{"dead letters", "HISTORY 60000 DEADLETTER 1 {jobs}.dead", `
+		R c
+		XQ.NACK jobs g c FAIL IDS 1 1 ERROR bad => [2]
+		XACK jobs g 1 => 0
+		J 1 => "dead", "attempts", 1
+		J 1 => "error", "bad", "progress", nil, "result", nil, "dead-id", "1
+		XQ.REDRIVE {jobs}.dead jobs g - +
+		J 1 => "waiting", "attempts", 0
+		R c => 1-0
+		PASS 1000
+		R c => 2-0
+		J 1 => "error", "timed out
+		XDEL jobs 1
+		XQ.REDRIVE {jobs}.dead jobs g - +
+		J 1 => "dead-id", nil, "redriven-as", "1`},
+	{"an abort applies only to unfinished jobs", "HISTORY 60000", `
+		XGROUP CREATE jobs plain 0
+		ALL c
+		XACK jobs g 1
+		XQ.NACK jobs g c FAIL IDS 1 2
+		XQ.NACK jobs g c FATAL IDS 1 3
+		XADD jobs 5 k a
+		XQ.ABORT jobs 1 2 3 4 5 5 6 => [0, 1, 1, 1, 1, 0, 0]
+		XLEN jobs => 1
+		XQ.ACK jobs g 4 late => 0
+		XPENDING jobs g => [0,
+		J 1 => "done"
+		J 3 => "cancelled", "attempts", 1
+		J 4 => "cancelled"
+		J 5 => "cancelled", "attempts", 0
+		XQ.JOB jobs plain 1 => not a work queue`},
+	{"an aborted job blocks its value for ACKWAIT", "ORDERBY k DEADLETTER 1 {jobs}.dead", `
+		ALL c => (1-0 4-0)
+		XACK jobs g 4
+		XQ.ABORT jobs 1 => [1]
+		PASS 900
+		XQ.TOUCH jobs g c IDS 1 1 => [-1]
+		XCLAIM jobs g c 0 1 JUSTID
+		XAUTOCLAIM jobs g d 0 0
+		XDELEX jobs DELREF IDS 1 1
+		XTRIM jobs MAXLEN 2 DELREF
+		R d => nil
+		PASS 100
+		R d => 3-0
+		EXISTS {jobs}.dead => 0`},
+	{"the batch of an aborted job uses no attempt", "HISTORY 60000 ORDERBY k BATCH 3 BACKOFF 0 0 DEADLETTER 1 {jobs}.dead FILTER k a", `
+		ALL c => (1-0 2-0 3-0)
+		XQ.ABORT jobs 2
+		XQ.NACK jobs g c FATAL IDS 1 2 => [-1]
+		XQ.NACK jobs g c FAIL IDS 1 1 => [1]
+		R d => 1-0
+		XACK jobs g 1
+		R d => 3-0
+		J 2 => "cancelled"
+		EXISTS {jobs}.dead => 0`},
+	{"XQ.SET keeps the history", "HISTORY 60000 HISTORYBYTES 5000", `
+		R c
+		XACK jobs g 1
+		XQ.SET jobs GROUP g ACKWAIT 2000
+		XQ.INFO jobs => ["ACKWAIT", "2000", "HISTORY", "60000", "HISTORYBYTES", "5000"]
+		J 1 => "done"
+		XQ.SET jobs GROUP g ACKWAIT 2000 HISTORY 0
+		XQ.ALTER jobs GROUP g HISTORY 60000 UNSET HISTORYBYTES
+		XQ.INFO jobs => ["ACKWAIT", "2000", "HISTORY", "60000"]
+		J 1 => "unknown"
+		XQ.SET jobs GROUP g`},
+	{"the jobs that finished first are dropped first", "HISTORY 60000 HISTORYBYTES 1100", `
+		ALL c
+		XQ.NACK jobs g c FAIL IDS 1 1 ERROR kept
+		XQ.ACK jobs g 3 ` + strings.Repeat("r", 300) + `
+		PASS 1
+		XQ.ACK jobs g 2 ` + strings.Repeat("r", 300) + `
+		J 1 => "kept"
+		J 2 => "done"
+		J 3 => "unknown"`},
+	{"a value past its limit changes nothing", "HISTORY 60000", `
+		ALL c
+		XQ.ACK jobs g 1 fine 2 ` + strings.Repeat("r", 65537) + ` => the result has 65537 bytes; the limit is 65536
+		XQ.ACK jobs g 1 fine 2 => each ID needs a result
+		XQ.TOUCH jobs g c IDS 1 1 PROGRESS ` + strings.Repeat("p", 1025) + ` => the limit is 1024
+		XQ.TOUCH jobs g c IDS 2 1 2 PROGRESS p => exactly one ID
+		XQ.ABORT jobs 1 x => Invalid stream ID
+		J 1 => "running", "attempts", 1, "consumer", "c", "due", nil, "finished", nil, "error", nil, "progress", nil`},
+	{"a name finds its latest job", "HISTORY 60000", `
+		J NAME n => "id", nil, "state", "unknown"
+		XQ.SCHEDULE jobs n IN 500 * k a
+		J NAME n => "id", nil, "state", "scheduled", "attempts", 0, "consumer", nil, "due", 1
+		PASS 500
+		J NAME n => "waiting"
+		ALL c
+		J NAME n => "running"
+		XQ.SCHEDULE jobs n IN 500 * k a
+		J NAME n => "scheduled"`},
+}
+
+func TestWhatHappenedToAJob(t *testing.T) {
+	for _, story := range jobStories {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprint(story.name, ", restarts ", restarts), func(t *testing.T) {
+				m := queueWith(t, feature.Newest, story.settings, "aaab")
+				for line := range strings.Lines(strings.TrimSpace(strings.ReplaceAll(story.lines, "\tJ ", "XQ.JOB jobs g "))) {
+					m.expect(t, line)
+					must.OK(t, m.jobs().Group([]byte("g")).Check())
+					if restarts {
+						m.restart(t)
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestMaintenanceFreesRecords(t *testing.T) {
+	m := queueWith(t, feature.Newest, "HISTORY 60000", strings.Repeat("a", 100))
+	m.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "jobs", ">")
+	for id := 1; id <= 100; id++ {
+		m.do("XACK", "jobs", "g", fmt.Sprint(id))
+	}
+	for _, step := range []struct {
+		lines string
+		jobs  int
+	}{{"PASS 2000", 100}, {"XQ.ALTER jobs GROUP g HISTORYBYTES 1024\nPASS 2000", 32}, {"PASS 60000", 0}} {
+		m.expect(t, step.lines)
+		if got := m.jobs().Group([]byte("g")).History().Jobs; got != step.jobs {
+			t.Errorf("after %q there are %d records, want %d", step.lines, got, step.jobs)
+		}
+	}
+}
+
+func TestGoldenDumpWithRecords(t *testing.T) {
+	golden, err := os.ReadFile("../internal/state/keyspace/testdata/dump-6-records.golden")
+	must.OK(t, err)
+	m := queueWith(t, 5, "", "")
+	if reply := m.do("EVAL", "return redis.call('restore', KEYS[1], 0, ARGV[1], 'replace')", "1", "jobs", string(golden)); reply[0] != '-' {
+		t.Errorf("level 5 restored it: %s", reply)
+	}
+	m.setLevel(6)
+	m.do("RESTORE", "jobs", "0", string(golden), "REPLACE")
+	if got := m.do("DUMP", "jobs"); got != strconv.Quote(string(golden)) {
+		t.Errorf("the format has changed: %s", got)
+	}
+	m.expect(t, `XQ.JOB jobs g 1 => "result", "result"
+		XQ.JOB jobs g 2 => "error", "bad"
+		XQ.JOB jobs g 3 => "cancelled"
+		XQ.TOUCH jobs g c IDS 1 3 => [-1]
+		XQ.JOB jobs g 4 => "progress", "half"
+		XQ.JOB jobs g 5 => "error", "later"
+		XQ.JOB jobs g NAME n => "waiting"`)
+}

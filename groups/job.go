@@ -1,0 +1,143 @@
+package groups
+
+import (
+	"math"
+
+	"github.com/millrace-io/millrace/streams"
+)
+
+// JobState is the state of an entry in a work queue. Snapshots store the values of the finished states.
+type JobState uint8
+
+// The states of a job. A group never reports JobScheduled, because schedules belong to the stream.
+const (
+	JobUnknown JobState = iota
+	JobDone
+	JobDead
+	JobCancelled
+	JobWaiting
+	JobRunning
+	JobRetrying
+	JobParked
+	JobScheduled
+)
+
+// String returns the name of the state in XQ.JOB.
+func (s JobState) String() string {
+	return [...]string{"unknown", "done", "dead", "cancelled", "waiting", "running", "retrying", "parked", "scheduled"}[s]
+}
+
+// Active reports whether the job is waiting, running or retrying.
+func (s JobState) Active() bool { return s == JobWaiting || s == JobRunning || s == JobRetrying }
+
+// errorTimedOut is the error of an attempt that has outlasted AckWait.
+const errorTimedOut = "timed out: not acknowledged within ACKWAIT"
+
+// Job is what a work queue knows about an entry. A field that does not apply has its zero value. Times are in Unix ms.
+type Job struct {
+	ID       streams.ID
+	State    JobState
+	Attempts int64 // -1 if unknown
+	Consumer ConsumerID
+	Due      int64 // when a delay ends
+	Deadline int64 // when a running job times out
+	Finished int64
+
+	Error            string
+	Progress, Result *string
+
+	DeadID     streams.ID // in the dead-letter stream
+	RedrivenAs streams.ID
+}
+
+// Job returns the state of an entry of s in a work queue. began is as in NextDue. Job reads the entry only if it awaits a delivery or is
+// parked, and its fields only for a filter.
+func (g *Group) Job(s *streams.Stream, id streams.ID, now, began int64) Job {
+	p, pending := g.Get(id)
+	switch {
+	case pending && !g.Aborted(id):
+		if j := g.pendingJob(p, now, began); j.State == JobRunning || s.Has(id) {
+			return j
+		}
+	case !pending && !g.passed(id) && g.accepts(s, id):
+		return Job{ID: id, State: JobWaiting}
+	}
+	return g.finishedJob(id, now)
+}
+
+// passed reports whether the group will not deliver an ID as a new entry.
+func (g *Group) passed(id streams.ID) bool { return !g.LastID().Less(id) || g.rules.Done(id) }
+
+// accepts reports whether an entry exists and passes the filter.
+func (g *Group) accepts(s *streams.Stream, id streams.ID) bool {
+	if g.rules == nil || g.rules.filter == nil {
+		return s.Has(id)
+	}
+	at := s.Range(id, id)
+	return at.Next() && g.rules.filter.Matches(at.AppendFields(nil))
+}
+
+func (g *Group) pendingJob(p Pending, now, began int64) Job {
+	d := g.detailOf(p.ID)
+	j := Job{ID: p.ID, State: JobWaiting, Attempts: g.attempts(p), Error: d.err, Progress: d.optionalText()}
+	deadline := saturatingAdd(max(p.Time, began), g.Policy().AckWait)
+	switch {
+	case p.Owner != NoOwner && now < deadline:
+		j.State, j.Consumer, j.Deadline = JobRunning, p.Owner, deadline
+	case p.Owner != NoOwner:
+		j.State, j.Error = JobRetrying, errorTimedOut
+	case p.Parked():
+		j.State = JobParked
+	case p.Count > 0:
+		j.State = JobRetrying
+	}
+	if p.Due < parkedDue {
+		j.Due = p.Due
+	}
+	return j
+}
+
+func (g *Group) detailOf(pending streams.ID) detail {
+	if g.records == nil {
+		return detail{id: pending}
+	}
+	return g.records.ofPending.get(pending)
+}
+
+func (d *detail) optionalText() *string {
+	if !d.hasText {
+		return nil
+	}
+	return new(d.text)
+}
+
+// attempts returns Job.Attempts. A permanent failure has replaced the delivery count.
+func (g *Group) attempts(p Pending) int64 {
+	if p.Count != math.MaxInt64 {
+		return max(p.Count, 0)
+	}
+	if n := g.detailOf(p.ID).attempts; n > 0 {
+		return n
+	}
+	return -1
+}
+
+func (g *Group) finishedJob(id streams.ID, now int64) Job {
+	unknown, r := Job{ID: id, Attempts: -1}, g.records
+	if r == nil {
+		return unknown
+	}
+	job, ok := r.finished.get(new(idKey(id)))
+	if !ok || g.expiryOf(job[finishedTime]) <= now {
+		return unknown
+	}
+	d := r.ofFinished.get(id)
+	j := Job{
+		ID: id, State: JobState(job[finishedState]), Attempts: unordered(job[finishedAttempts]), Finished: r.time(job[finishedTime]),
+		Error: d.err, Result: d.optionalText(), DeadID: d.deadID, RedrivenAs: d.redrivenAs,
+	}
+	if owner := ConsumerID(job[finishedOwner]); g.consumers.get(owner) != nil {
+		j.Consumer = owner
+	}
+	return j
+}

@@ -1,0 +1,167 @@
+package groups
+
+import (
+	"math"
+
+	"github.com/millrace-io/millrace/streams"
+)
+
+// The methods in this file record what happens to a job. Release 0.5.0 cannot read a group that has records.
+
+// keepsDetails reports whether a pending entry can have an error and a progress.
+func (g *Group) keepsDetails(id streams.ID) bool { return g.policy.Queue() && !g.Aborted(id) }
+
+func (g *Group) setDetail(d detail) {
+	r := g.editRecords()
+	r.added += r.ofPending.set(d)
+}
+
+// RecordProgress sets the progress of a pending entry, until its next attempt.
+func (g *Group) RecordProgress(id streams.ID, text string) {
+	if _, pending := g.Get(id); pending && g.keepsDetails(id) {
+		d := g.detailOf(id)
+		d.text, d.hasText = text, true
+		g.setDetail(d)
+	}
+}
+
+// RecordError sets the last error of a pending entry. Call it before the entry is released.
+func (g *Group) RecordError(id streams.ID, text string) {
+	p, pending := g.Get(id)
+	if !pending || !g.keepsDetails(id) {
+		return
+	}
+	d := g.detailOf(id)
+	d.err = text
+	if p.Count != math.MaxInt64 {
+		d.attempts = max(p.Count, 0)
+	}
+	g.setDetail(d)
+}
+
+// RecordTimeout is RecordError for an entry that has been in flight for AckWait. It returns false for other entries.
+func (g *Group) RecordTimeout(p Pending, now int64) bool {
+	timedOut := g.outlasts(p, now)
+	if timedOut {
+		g.RecordError(p.ID, errorTimedOut)
+	}
+	return timedOut
+}
+
+// Finish is like Ack, and records the job as done. result may be nil. Finish returns false for an aborted entry, but removes it.
+func (g *Group) Finish(id streams.ID, now int64, result []byte) bool {
+	if g.Aborted(id) {
+		g.Ack(id)
+		return false
+	}
+	p, ok := g.removePending(id)
+	if ok && g.Policy().History > 0 {
+		g.recordFinished(p, JobDone, now, detail{id: id, text: string(result), hasText: result != nil})
+	}
+	g.records.removed(id)
+	return ok
+}
+
+// FinishDead is like Ack, and records the job as dead, with its last error. deadID is that of its dead letter.
+func (g *Group) FinishDead(p Pending, now int64, deadID streams.ID) {
+	g.recordFinished(p, JobDead, now, detail{id: p.ID, err: g.detailOf(p.ID).err, deadID: deadID})
+	g.Ack(p.ID)
+}
+
+// RecordRedrive records that the dead letter of a job was added to the stream under a new ID.
+func (g *Group) RecordRedrive(id, deadID, as streams.ID) {
+	if g.records == nil {
+		return
+	}
+	if d := g.records.ofFinished.get(id); d.deadID == deadID {
+		d.deadID, d.redrivenAs = streams.ID{}, as
+		g.records.ofFinished.set(d)
+	}
+}
+
+func (g *Group) recordFinished(p Pending, state JobState, now int64, d detail) {
+	if g.Policy().History == 0 {
+		return
+	}
+	r := g.editRecords()
+	r.addFinished(&row{p.ID.Ms, p.ID.Seq, r.column(now), uint64(state), ordered(g.attempts(p)), uint64(p.Owner)})
+	r.added += finishedBytes + r.ofFinished.set(d)
+}
+
+// Abort records an unfinished job as cancelled. The caller deletes the entry from the stream. An entry that is in flight stays pending,
+// and holds back others, until it is acknowledged or released.
+func (g *Group) Abort(id streams.ID, now int64) {
+	p, _ := g.Get(id)
+	p.ID = id
+	g.recordFinished(p, JobCancelled, now, detail{id: id})
+	if p.Owner == NoOwner {
+		g.Ack(id)
+		return
+	}
+	r := g.editRecords()
+	r.ofPending.delete(id)
+	r.aborted.insert(&row{id.Ms, id.Seq})
+	g.refundBatch(p)
+}
+
+// Aborted reports whether a job was canceled in flight, and is still pending.
+func (g *Group) Aborted(id streams.ID) bool {
+	if g.records == nil || g.records.aborted.rows == 0 {
+		return false
+	}
+	_, ok := g.records.aborted.get(new(idKey(id)))
+	return ok
+}
+
+// refundBatch resets the delivery counts in the batch of an aborted entry, because the worker may abandon all of it. A batch
+// consists of first attempts.
+func (g *Group) refundBatch(aborted Pending) {
+	s := g.subs
+	if s == nil || s.followers.rows == 0 || aborted.Count == 0 {
+		return
+	}
+	value, _, _ := s.valueOf(aborted.ID)
+	if first, ok := s.followers.seek(&key{value}); !ok || first[0] != value {
+		return
+	}
+	var batch []Pending
+	g.AscendOwner(aborted.Owner, streams.MinID, func(p Pending) bool {
+		if v, _, _ := s.valueOf(p.ID); v == value {
+			batch = append(batch, p)
+		}
+		return uint64(len(batch)) < s.get(value).inFlight
+	})
+	for _, p := range batch {
+		r, _ := g.pel.byID.get(new(idKey(p.ID)))
+		r[idCount] = ordered(max(p.Count-1, 0))
+		g.pel.byID.insert(&r) // unlike Put, this keeps the order in which the entries time out
+	}
+}
+
+// recordPut is called after an entry has become pending, or has replaced old.
+func (g *Group) recordPut(old, p Pending, replaced bool) {
+	switch r := g.records; {
+	case !replaced:
+		r.dropFinished(p.ID)
+	case p.Owner == NoOwner:
+		if g.Aborted(p.ID) {
+			g.Ack(p.ID)
+		}
+	case p.Owner != old.Owner || p.Count > old.Count:
+		if d := r.ofPending.get(p.ID); d.hasText {
+			d.text, d.hasText = "", false
+			r.ofPending.set(d)
+		}
+	}
+}
+
+// removed is called after an entry has left the PEL.
+func (r *records) removed(id streams.ID) {
+	if r == nil {
+		return
+	}
+	r.ofPending.delete(id)
+	if r.aborted.rows > 0 {
+		r.aborted.delete(new(idKey(id)))
+	}
+}

@@ -1,0 +1,278 @@
+package groups
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// DefaultHistoryBytes limits a group's records if Policy.HistoryBytes is 0.
+const DefaultHistoryBytes = 64 << 20
+
+// What records count against their limit, in addition to their texts. These numbers are part of the replicated behavior.
+const (
+	finishedBytes = 32
+	detailBytes   = 160
+)
+
+// The columns of records.finished after the ID.
+const (
+	finishedTime = 2 + iota
+	finishedState
+	finishedAttempts
+	finishedOwner
+)
+
+// records holds what a work queue knows about its jobs beyond the PEL. Only aborted affects deliveries.
+type records struct {
+	aborted  table // the IDs of the jobs that were canceled in flight
+	finished table // ID -> time, state, attempts, consumer
+	byTime   table // time, ID: the finished jobs
+	// offset is added to the times in the tables, so that Shift need not visit them.
+	offset int64
+	// highest is an upper bound of the IDs in finished.
+	highest streams.ID
+
+	ofPending, ofFinished details
+	names                 jobNames
+	added                 int64 // bytes added since the last LimitRecords
+}
+
+// detail is the part of a record that most jobs lack. It is immutable.
+type detail struct {
+	id       streams.ID
+	err      string
+	text     string // the progress of a pending job, the result of a finished one, or a name
+	hasText  bool
+	attempts int64 // of a pending job whose delivery count was replaced by a permanent failure
+
+	deadID, redrivenAs streams.ID
+}
+
+func (d *detail) size() int64 { return detailBytes + int64(len(d.err)+len(d.text)) }
+
+// details is a set of details by ID. The zero value is empty.
+type details struct {
+	tree  *trees.Tree[detailItem]
+	bytes int64
+}
+
+type detailItem struct {
+	id streams.ID
+	*detail
+}
+
+func (ds *details) clone() details {
+	if ds.bytes == 0 {
+		return details{}
+	}
+	return details{trees.Copy(ds.tree), ds.bytes}
+}
+
+func (ds *details) len() int {
+	if ds.bytes == 0 {
+		return 0
+	}
+	return trees.Of(ds.tree).Len()
+}
+
+// get returns a copy of a job's detail, which has only the ID if there is none.
+func (ds *details) get(id streams.ID) detail {
+	if ds.bytes > 0 {
+		if item, ok := trees.Of(ds.tree).Get(detailItem{id: id}); ok {
+			return *item.detail
+		}
+	}
+	return detail{id: id}
+}
+
+// set replaces a job's detail, and returns the size of the new one. An empty detail is not stored.
+func (ds *details) set(d detail) (size int64) {
+	ds.delete(d.id)
+	if d == (detail{id: d.id}) {
+		return 0
+	}
+	if ds.tree == nil {
+		ds.tree = trees.New(func(a, b detailItem) bool { return a.id.Less(b.id) })
+	}
+	trees.Of(ds.tree).Set(detailItem{d.id, new(d)})
+	ds.bytes += d.size()
+	return d.size()
+}
+
+func (ds *details) delete(id streams.ID) {
+	if ds.bytes == 0 {
+		return
+	}
+	if old, ok := trees.Of(ds.tree).Delete(detailItem{id: id}); ok {
+		ds.bytes -= old.size()
+	}
+}
+
+func (ds *details) ascend(from streams.ID, fn func(*detail) bool) {
+	if ds.bytes > 0 {
+		trees.Of(ds.tree).Ascend(detailItem{id: from}, func(item detailItem) bool { return fn(item.detail) })
+	}
+}
+
+// seek returns the first ID at or above from.
+func (ds *details) seek(from streams.ID) (id streams.ID, ok bool) {
+	ds.ascend(from, func(d *detail) bool {
+		id, ok = d.id, true
+		return false
+	})
+	return id, ok
+}
+
+// editRecords returns the group's records, and creates them if necessary.
+func (g *Group) editRecords() *records {
+	if g.records == nil {
+		g.records = &records{
+			aborted:  newTable(schema{cols: 2, keys: 2}),
+			finished: newTable(schema{cols: 6, keys: 2}),
+			byTime:   newTable(schema{cols: 3, keys: 3}),
+		}
+	}
+	return g.records
+}
+
+func (r *records) clone() *records {
+	if r == nil {
+		return nil
+	}
+	c := *r
+	c.aborted, c.finished, c.byTime = r.aborted.clone(), r.finished.clone(), r.byTime.clone()
+	c.ofPending, c.ofFinished, c.names = r.ofPending.clone(), r.ofFinished.clone(), r.names.clone()
+	return &c
+}
+
+// size returns what the records count against their limit.
+func (r *records) size() int64 { return finishedBytes*int64(r.finished.rows) + r.detailsSize() }
+
+func (r *records) detailsSize() int64 {
+	return r.ofPending.bytes + r.ofFinished.bytes + r.names.byID.bytes
+}
+
+func (r *records) memory() int64 {
+	if r == nil {
+		return 0
+	}
+	return 3*tableOverhead + r.aborted.bytes + r.finished.bytes + r.byTime.bytes + r.detailsSize()
+}
+
+func (r *records) column(ms int64) uint64   { return ordered(ms - r.offset) }
+func (r *records) time(column uint64) int64 { return unordered(column) + r.offset }
+
+// addFinished adds a row to finished, or replaces one.
+func (r *records) addFinished(job *row) {
+	if old, replaced := r.finished.insert(job); replaced {
+		r.byTime.delete(&key{old[finishedTime], old[idMs], old[idSeq]})
+	}
+	r.byTime.insert(&row{job[finishedTime], job[idMs], job[idSeq]})
+	if id := job.id(idMs); r.highest.Less(id) {
+		r.highest = id
+	}
+}
+
+func (r *records) dropFinished(id streams.ID) {
+	if r.highest.Less(id) {
+		return
+	}
+	if old, ok := r.finished.delete(new(idKey(id))); ok {
+		r.byTime.delete(&key{old[finishedTime], id.Ms, id.Seq})
+		r.ofFinished.delete(id)
+	}
+}
+
+// reconfigureRecords drops the records that the group's policy does not keep.
+func (g *Group) reconfigureRecords() {
+	switch r, p := g.records, g.Policy(); {
+	case r == nil || !p.Queue():
+		g.records = nil
+	case p.History == 0:
+		r.finished.clear()
+		r.byTime.clear()
+		r.ofFinished, r.names = details{}, jobNames{}
+	}
+}
+
+// dropOldest drops one record: of a finished job if there is one, and an error or a progress only after all names.
+func (r *records) dropOldest() {
+	if oldest, ok := r.byTime.min(); ok {
+		r.dropFinished(oldest.id(1))
+		r.names.delete(oldest.id(1))
+	} else if id, ok := r.names.byID.seek(streams.MinID); ok {
+		r.names.delete(id)
+	} else {
+		id, _ = r.ofPending.seek(streams.MinID)
+		r.ofPending.delete(id)
+	}
+}
+
+// In the methods below, shards is the number of groups that divide Policy.HistoryBytes: 1, except in a topic.
+
+func (g *Group) recordsExceedLimit(shards int) bool {
+	return g.records.size() > cmp.Or(g.Policy().HistoryBytes, DefaultHistoryBytes)/int64(shards)
+}
+
+// LimitRecords makes space for the records that were added since its last call. Call it after each command.
+func (g *Group) LimitRecords(shards int) {
+	r := g.records
+	if r == nil {
+		return
+	}
+	for before := r.size() - r.added; r.size() > before && g.recordsExceedLimit(shards); {
+		r.dropOldest()
+	}
+	r.added = 0
+}
+
+// NextRecordExpiry returns when ExpireRecords will have work, in Unix ms, or 0 for never.
+func (g *Group) NextRecordExpiry(shards int) int64 {
+	switch r := g.records; {
+	case r == nil:
+	case g.recordsExceedLimit(shards):
+		return 1
+	case r.byTime.rows > 0:
+		oldest, _ := r.byTime.min()
+		return min(g.expiryOf(oldest[0]), math.MaxInt64/2)
+	}
+	return 0
+}
+
+func (g *Group) expiryOf(column uint64) int64 {
+	return saturatingAdd(max(g.records.time(column), 0), g.Policy().History)
+}
+
+// ExpireRecords drops at most limit records that are too old, or exceed a lowered Policy.HistoryBytes. It returns their number.
+func (g *Group) ExpireRecords(now int64, shards, limit int) (dropped int) {
+	for ; dropped < limit; dropped++ {
+		if at := g.NextRecordExpiry(shards); at == 0 || at > now {
+			break
+		}
+		g.records.dropOldest()
+	}
+	return dropped
+}
+
+// History summarizes a group's records.
+type History struct {
+	Jobs   int   // finished jobs
+	Bytes  int64 // what all records count against Policy.HistoryBytes
+	Oldest int64 // when the oldest of the jobs finished, in Unix ms, or 0
+}
+
+// History returns a summary that includes expired records until ExpireRecords has dropped them.
+func (g *Group) History() (h History) {
+	r := g.records
+	if r == nil {
+		return h
+	}
+	if oldest, ok := r.byTime.min(); ok {
+		h.Oldest = r.time(oldest[0])
+	}
+	h.Jobs, h.Bytes = r.finished.rows, r.size()
+	return h
+}
