@@ -1,0 +1,81 @@
+package xq
+
+import (
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+)
+
+// The states of a job.
+const (
+	JobScheduled = "scheduled"
+	JobWaiting   = "waiting"
+	JobRunning   = "running"
+	JobRetrying  = "retrying"
+	JobParked    = "parked"
+	JobDone      = "done"
+	JobDead      = "dead"
+	JobCancelled = "cancelled"
+	JobUnknown   = "unknown"
+)
+
+// Job is the reply of XQ.JOB. A field that does not apply has its zero value.
+type Job struct {
+	ID, State        string
+	Attempts         *int64
+	Consumer, Error  string
+	Due, Finished    int64 // Unix ms
+	Progress, Result *string
+
+	DeadID, RedrivenAs string
+	Revision           string
+}
+
+// Active reports whether a wait for the job would block.
+func (j Job) Active() bool {
+	return j.State == JobWaiting || j.State == JobRunning || j.State == JobRetrying
+}
+
+// Job returns the state of a job.
+func (c Client) Job(stream, group, id string) (Job, error) {
+	return JobOf(c.Do("XQ.JOB", stream, group, id))
+}
+
+// NamedJob returns the state of a schedule, or of the latest job that it has added.
+func (c Client) NamedJob(stream, group, name string) (Job, error) {
+	return JobOf(c.Do("XQ.JOB", stream, group, "NAME", name))
+}
+
+// AwaitJob is like Job, but blocks while the job is active and, unless since is empty, has that revision.
+func (c Client) AwaitJob(stream, group, id, since string, timeout time.Duration) (Job, error) {
+	args := []any{"XQ.JOB", stream, group, id, "BLOCK", max(timeout.Milliseconds(), 1)}
+	if since != "" {
+		args = append(args, "SINCE", since)
+	}
+	return JobOf(c.Do(args...))
+}
+
+// JobOf decodes a reply of XQ.JOB.
+func JobOf(reply *redis.Cmd) (Job, error) {
+	f := redisconn.FieldsOf(reply.Val())
+	return Job{
+		ID: f.Text("id"), State: f.Text("state"), Attempts: optional[int64](f["attempts"]),
+		Consumer: f.Text("consumer"), Error: f.Text("error"), Due: f.Int("due"), Finished: f.Int("finished"),
+		Progress: optional[string](f["progress"]), Result: optional[string](f["result"]),
+		DeadID: f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"),
+	}, reply.Err()
+}
+
+func optional[T any](field any) *T {
+	if value, ok := field.(T); ok {
+		return &value
+	}
+	return nil
+}
+
+// Abort cancels jobs, and reports for each whether a work queue had not finished it.
+func (c Client) Abort(stream string, ids ...string) ([]bool, error) {
+	return c.Do(append([]any{"XQ.ABORT", stream}, redisconn.Args(ids)...)...).BoolSlice()
+}
