@@ -54,6 +54,7 @@ func ShardOfEntry(spec *topic.Spec, cmd *Command, args [][]byte) int {
 // IDList locates the IDs among the arguments of a command.
 type IDList struct {
 	First, End int
+	Step       int  // the number of arguments for each ID
 	Counted    bool // the argument before First is their number
 }
 
@@ -61,17 +62,23 @@ type IDList struct {
 func FindIDs(cmd *Command, args [][]byte) IDList {
 	ids, err := idArguments(cmd, args)
 	if err != nil || len(ids) == 0 || checkIDs(ids) != nil {
-		return IDList{}
+		return IDList{Step: 1}
+	}
+	if cmd.Name == xqAck.Name {
+		return IDList{First: 3, End: len(args), Step: 2}
 	}
 	first := cap(args) - cap(ids) // ids is a part of args
-	return IDList{first, first + len(ids), cmd.Name != xack.Name && cmd.Name != xdel.Name && cmd.Name != xclaim.Name && cmd.Name != xidmprecord.Name}
+	uncounted := []string{xack.Name, xdel.Name, xclaim.Name, xidmprecord.Name, xqAbort.Name}
+	return IDList{First: first, End: first + len(ids), Step: 1, Counted: !slices.Contains(uncounted, cmd.Name)}
 }
 
 func idArguments(cmd *Command, args [][]byte) ([][]byte, error) {
 	switch cmd.Name {
 	case xack.Name:
 		return args[3:], nil
-	case xdel.Name:
+	case xqAck.Name:
+		return parseXQAck(args)
+	case xdel.Name, xqAbort.Name:
 		return args[2:], nil
 	case xidmprecord.Name:
 		return args[4:], nil

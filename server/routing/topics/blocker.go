@@ -71,6 +71,11 @@ func (b *blocker) unblock(withError bool, done func(bool)) {
 	waits := b.waitingParts() > 0
 	b.mu.Lock()
 	waits = waits && !b.ended && !b.finished
+	if parts := b.parts; waits && len(parts) == 1 && parts[0].whole {
+		b.mu.Unlock()
+		b.slots.Unblock(&parts[0].req, withError, done)
+		return
+	}
 	if waits {
 		b.ended, b.withError, b.unblocked = true, withError, done
 	}

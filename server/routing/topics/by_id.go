@@ -20,9 +20,9 @@ func byID(how func(merge.Named, []merge.Value) merge.Value) *handler {
 // shardOfIDs returns the shard that has all IDs of a command. If they are invalid, shard 0 returns the error.
 func shardOfIDs(t *resolved, cmd *commands.Command, args [][]byte) (shard int, ok bool) {
 	list := commands.FindIDs(cmd, args)
-	for i, text := range args[list.First:list.End] {
-		of := t.ShardOfID(parseID(text))
-		if i > 0 && of != shard {
+	for i := list.First; i < list.End; i += list.Step {
+		of := t.ShardOfID(parseID(args[i]))
+		if i > list.First && of != shard {
 			return 0, false
 		}
 		shard = of
@@ -32,9 +32,9 @@ func shardOfIDs(t *resolved, cmd *commands.Command, args [][]byte) (shard int, o
 
 func splitByID(c *call) (parts []*part, named merge.Named) {
 	t, list := c.topics[0], commands.FindIDs(c.cmd, c.args)
-	ids := make([]streams.ID, list.End-list.First)
+	ids := make([]streams.ID, (list.End-list.First)/list.Step)
 	for i := range ids {
-		ids[i] = parseID(c.args[list.First+i])
+		ids[i] = parseID(c.args[list.First+i*list.Step])
 	}
 	shards, owners := plan.ByShard(t.Spec, ids)
 	for _, shard := range shards {
@@ -42,7 +42,7 @@ func splitByID(c *call) (parts []*part, named merge.Named) {
 	}
 	for i, owner := range owners {
 		q := &parts[owner].req
-		q.Args = append(q.Args, c.args[list.First+i])
+		q.Args = append(q.Args, c.args[list.First+i*list.Step:][:list.Step]...)
 	}
 	for i, p := range parts {
 		if i > 0 && c.cmd.Name == "xclaim" {
@@ -54,4 +54,9 @@ func splitByID(c *call) (parts []*part, named merge.Named) {
 		p.req.Args = append(p.req.Args, c.args[list.End:]...)
 	}
 	return parts, merge.Named{IDs: ids, Owners: owners}
+}
+
+// shardOfJob returns the shard for XQ.JOB. A name can be in any shard.
+func shardOfJob(t *resolved, _ *commands.Command, args [][]byte) (shard int, ok bool) {
+	return t.ShardOfID(parseID(args[3])), !commands.EqualFold(args[3], "name")
 }

@@ -68,6 +68,7 @@ type part struct {
 	routing.Relay
 	call   *call
 	pinned bool
+	whole  bool        // set by asWhole
 	span   topic.Span  // set by onSpan
 	valid  func() bool // if not nil, checks the request after it is routed
 	done   func(*part) // called with the result below, from any goroutine; must not block
@@ -116,6 +117,14 @@ func (c *call) onEachShard() (parts []*part) {
 		parts = append(parts, c.onShard(shard))
 	}
 	return parts
+}
+
+// asWhole marks a part whose reply is the client's. If it blocks, its partition also answers the
+// timeout and CLIENT UNBLOCK.
+func (p *part) asWhole() *part {
+	p.whole = true
+	p.req.Until = p.call.until()
+	return p
 }
 
 // detach makes a part independent of the client, so that it may outlast the reply.

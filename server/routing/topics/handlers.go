@@ -32,9 +32,11 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 		"xadd":                              {single: shardOfEntry, dataFrom: 2},
 		"xq.schedule":                       {single: shardOfEntry, prefersRun: mayBeInOtherShards, run: schedule, dataFrom: 3},
 		"xidmprecord":                       byID(merge.Named.Sum).withDataFrom(2),
-		"xq.nack":                           byID(merge.Named.Results).withDataFrom(4),
+		"xq.job":                            {single: shardOfJob, round: onAllShards(merge.NamedJob)},
+		"xq.ack":                            byID(merge.Named.Sum).withDataFrom(3),
+		"xq.nack xq.touch":                  byID(merge.Named.Results).withDataFrom(4),
 		"xack xdel xnack":                   byID(merge.Named.Sum),
-		"xackdel xdelex xq.touch":           byID(merge.Named.Results),
+		"xackdel xdelex xq.abort":           byID(merge.Named.Results),
 		"xclaim":                            byID(merge.Named.Claimed),
 		"xlen xtrim xq.cancel memory|usage": {round: onAllShards(merge.Sum)},
 		"xgroup|delconsumer":                {round: onAllShards(merge.Sum)},
@@ -79,7 +81,8 @@ func (h *handler) plan(c *call) (*scatter, error) {
 			if c.anyShard && !c.q.InExec {
 				shard = c.router.anyShard(c.topics[0], c.router.hasLeader)
 			}
-			return only(c.onShard(max(shard, 0))), nil // planExec chooses for a transaction
+			p := c.onShard(max(shard, 0)) // planExec chooses for a transaction
+			return only(p.asWhole()), nil
 		}
 	}
 	if h.round == nil {

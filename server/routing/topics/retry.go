@@ -147,6 +147,5 @@ func unchanged(c *call) *part {
 	if c.topics != nil && c.router.handlers[c.cmd] == nil {
 		p.req.Note = topic.Note{}.Encode()
 	}
-	p.req.Until = c.until()
-	return p
+	return p.asWhole()
 }

@@ -2,6 +2,7 @@ package merge
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/millrace-io/millrace/commands"
@@ -74,4 +75,24 @@ func Schedules(shards [][]Schedule, wanted commands.Selection) (page []Value) {
 		page = append(page, s.Value)
 	}
 	return page
+}
+
+// NamedJob merges the replies of XQ.JOB with NAME. It returns the schedule that is due first, or
+// else the latest job.
+func NamedJob(replies []Value) Value {
+	return slices.MaxFunc(replies, func(a, b Value) int {
+		dueA, idA := rankOfJob(a.Record())
+		dueB, idB := rankOfJob(b.Record())
+		return cmp.Or(cmp.Compare(dueB, dueA), idA.Compare(idB))
+	})
+}
+
+func rankOfJob(job Record) (due int64, id streams.ID) {
+	switch string(job.Get("state").Text()) {
+	case "scheduled":
+		return job.Get("due").Int(), id
+	case "unknown":
+		return math.MaxInt64, id
+	}
+	return math.MaxInt64, job.Get("id").ID()
 }

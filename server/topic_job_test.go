@@ -1,0 +1,69 @@
+package server
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+)
+
+// runningJobs gives a queue with a history four running jobs, in different shards of a topic. The
+// result replaces KEY, #0 to #3 with their IDs, and @ with 1 KiB of text.
+func runningJobs(t *testing.T, c *client, key string) func(string) string {
+	c.must(t, "XQ.SET "+key+" GROUP g ACKWAIT 9000000 HISTORY 9000000")
+	words := []string{"KEY", key, "@", strings.Repeat("x", 1024)}
+	for i := range 4 {
+		words = append(words, fmt.Sprint("#", i), c.must(t, fmt.Sprint("XADD ", key, " * k ", i)).(string))
+		c.must(t, "XREADGROUP GROUP g c BLOCK 0 STREAMS "+key+" >")
+	}
+	return strings.NewReplacer(words...).Replace
+}
+
+func TestTopicRecordsItsJobs(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, runningJobs(t, c, "t")(`
+			XQ.TOUCH t g c IDS 1 #0 PROGRESS @x => the progress has 1025 bytes
+			XQ.ACK t g #0 fine #1 `+strings.Repeat("@", 65)+` => the limit is 65536
+			XQ.ACK t g #0 fine #1 => each ID needs a result
+			MULTI
+			XQ.TOUCH t g c IDS 1 #0 PROGRESS half
+			XQ.JOB t g #0
+			XQ.ACK t g #0 zero
+			XQ.ABORT t #0
+			EXEC => running .*progress half.* 1 .0..$
+			XQ.ACK t g #1 one #0 late #2 @@ #1 again => ^2$
+			XQ.ABORT t #2 #3 #1 #3 => ^.0 1 0 0.$
+			XQ.TOUCH t g c IDS 1 #3 => -1
+			XQ.SET t GROUP g ACKWAIT 8000000
+			XQ.JOB t g #0 => done .*result zero
+			XQ.JOB t g #1 => done .*result one
+			XQ.JOB t g #2 => done .*result @@ dead-id
+			XQ.JOB t g #3 => cancelled
+			XQ.JOB t g 1-1 => unknown
+			XQ.JOB t g x => Invalid stream ID
+			XQ.JOB t h #0 => NOGROUP .*'t'
+			XQ.JOB t h NAME n => NOGROUP .*'t'
+			XQ.SET t GROUP g ACKWAIT 8000000 HISTORY 0
+			XQ.ALTER t GROUP g HISTORY 9000000
+			XQ.JOB t g #0 => unknown
+			XQ.ALTER t GROUP g UNSET HISTORY
+			XQ.INFO t => ACKWAIT 8000000]`))
+	})
+}
+
+func TestTopicFindsAJobByName(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, "XQ.SET t GROUP g ACKWAIT 9000000 HISTORY 9000000\nXQ.JOB t g NAME n => unknown")
+		for i, value := range []string{"1", "3", "0"} {
+			c.must(t, "XQ.SCHEDULE t n IN 1 * k "+value)
+			waittest.Until(t, "the job is added", func() bool { return fmt.Sprint(c.must(t, "XLEN t")) == fmt.Sprint(i+1) })
+			latest := c.must(t, "XREVRANGE t + - COUNT 1").([]any)[0].([]any)[0]
+			c.expect(t, fmt.Sprint("XQ.JOB t g NAME n => id ", latest, " state waiting"))
+		}
+		c.expect(t, `
+			XQ.SCHEDULE t n AT 9999999999999 * k 3
+			XQ.SCHEDULE t n AT 9999999999998 * k 2
+			XQ.JOB t g NAME n => scheduled .*due 9999999999998`)
+	})
+}
