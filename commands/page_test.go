@@ -238,6 +238,8 @@ XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-schedule
 | ` + "`paused`, `paused-until`" + ` | 1 during a pause, and its end (Unix ms, or 0 for none) |
 | ` + "`blocked-by` | why nothing is deliverable: `paused`, `rate`, `maxinflight`, `keys` (every value is at its limit), `backoff` or `inflight`" + ` (with EXCLUSIVE), or empty |
 | ` + "`owner`, `epoch`" + ` | with EXCLUSIVE, the latest owner, and the number of owners so far |
+| ` + "`history-jobs`, `history-bytes`" + ` | the finished jobs that have a record, and what all records count against HISTORYBYTES |
+| ` + "`history-since`" + ` | how far back the history reaches: when its oldest job finished (Unix ms, or 0 for none). For a topic, the latest such time of its shards |
 
 ### Other commands on a queue
 

@@ -100,6 +100,9 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	if c.Level >= feature.QueueBacklog {
 		fields += 3
 	}
+	if c.Level >= feature.JobRecords {
+		fields += 3
+	}
 	c.Out = wire.AppendMap(c.Out, c.Proto, fields)
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
@@ -124,6 +127,12 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 		appendIntField(c, "backlog", g.BacklogAt(c.Now, int64(lag.Entries)))
 		appendIntField(c, "lag-blocked", min(int64(g.Blocked()), int64(lag.Entries)))
 		appendIntField(c, "parked", int64(g.Parked()))
+	}
+	if c.Level >= feature.JobRecords {
+		h := g.History()
+		appendIntField(c, "history-jobs", int64(h.Jobs))
+		appendIntField(c, "history-bytes", h.Bytes)
+		appendIntField(c, "history-since", h.Oldest)
 	}
 }
 

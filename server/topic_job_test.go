@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -65,5 +66,18 @@ func TestTopicFindsAJobByName(t *testing.T) {
 			XQ.SCHEDULE t n AT 9999999999999 * k 3
 			XQ.SCHEDULE t n AT 9999999999998 * k 2
 			XQ.JOB t g NAME n => scheduled .*due 9999999999998`)
+	})
+}
+
+func TestTopicReportsTheShortestHistoryOfItsShards(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		_, c := startVersion(t, newDisk(), nil, 1)
+		c.expect(t, "XQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
+		fill := runningJobs(t, c, "t")
+		c.expect(t, fill("XQ.INFO t => history-jobs 0 history-bytes 0 history-since 0\nXACK t g #0"))
+		time.Sleep(time.Second)
+		c.must(t, fill("XACK t g #1"))
+		finished := c.must(t, fill("XQ.JOB t g #1")).([]any)[11]
+		c.expect(t, fmt.Sprint("XQ.INFO t => history-jobs 2 history-bytes 64 history-since ", finished))
 	})
 }

@@ -21,6 +21,9 @@ type Group struct {
 	Consumers, Lag, Pending, Backlog            int64
 	LagBlocked, Parked, Skipped, Expired, Epoch int64
 	Paused                                      bool
+
+	HistoryJobs, HistoryBytes int64
+	HistorySince              int64 // Unix ms, or 0 without finished jobs
 }
 
 // Info describes a stream with all its groups.
@@ -62,5 +65,6 @@ func groupOf(f redisconn.Fields) Group {
 		Consumers: f.Int("consumers"), Lag: f.Int("lag"), Pending: f.Int("pending"),
 		Backlog: stats.BacklogOf(f.Int), LagBlocked: f.Int("lag-blocked"), Parked: f.Int("parked"),
 		Skipped: f.Int("skipped"), Expired: f.Int("expired"), Epoch: f.Int("epoch"),
+		HistoryJobs: f.Int("history-jobs"), HistoryBytes: f.Int("history-bytes"), HistorySince: f.Int("history-since"),
 	}
 }

@@ -66,6 +66,8 @@ func (r Report) rule(f Field) Func {
 	case "consumers", "pids-tracked", "lag-ms", "oldest-ms", "paused", "paused-until", "seen-time", "active-time",
 		"last-generated-id", "max-deleted-entry-id", "last-entry":
 		return without(nil, highest)
+	case "history-since": // a busy shard may have dropped jobs that are newer than another shard's oldest
+		return highest
 	case "blocked-by":
 		return without(Text(""), First)
 	case "owner":
