@@ -189,6 +189,8 @@ type Command struct {
 	// Patterns, if non-nil, returns the indexes of arguments that are patterns for additional keys to read. The user then needs read
 	// permission for all keys.
 	Patterns func(args [][]byte) []int
+	// implies names another command that the user must be allowed to call with the same arguments.
+	implies string
 	// Channels specifies which arguments are channels.
 	Channels Channels
 	// Spread specifies how the command runs if its keys span partitions. If it is nil, all keys must be in one partition.
@@ -256,6 +258,7 @@ type Command struct {
 
 	// These fields are set by the table. Each command and subcommand has a unique number.
 	container *Command
+	implied   *Command
 	number    int
 	title     string
 	toScripts *scriptAnswer // replaces the command in scripts; nil if scripts run the real command or cannot call it

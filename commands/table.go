@@ -36,6 +36,11 @@ func NewTableOf(list []*Command) *Table {
 			t.register(sub, c)
 		}
 	}
+	for _, c := range t.list {
+		if c.implies != "" {
+			c.implied = t.Lookup([]byte(c.implies))
+		}
+	}
 	t.routed = slices.Concat(definitionCommands(t), shardCommands(), spanCommands(), modeCommands())
 	return t
 }

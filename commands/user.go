@@ -108,6 +108,9 @@ func checkACL(rights *acl.User, user string, c *Command, args [][]byte, keys *Ke
 		call.Keys = append(call.Keys, acl.Key{Index: i, Needs: acl.Read, IsPattern: true})
 	}
 	why, index := rights.Check(&call)
+	if why == acl.Allowed && c.implied != nil {
+		return checkACL(rights, user, c.implied, args, keys, level, find)
+	}
 	if why == acl.Allowed {
 		return nil
 	}

@@ -15,12 +15,13 @@ var xqAbort = Parsed(Command{
 	Name: "xq.abort", Syntax: "XQ.ABORT key id [id ...]",
 	Summary: "Cancels jobs and deletes their entries, for all consumer groups.",
 	Differences: "Returns a number per ID: 1 if a work queue had not finished the job, or 0 (the entry is unchanged). For a running job, " +
-		"the next XQ.TOUCH returns -1.",
+		"the next XQ.TOUCH returns -1. It also needs permission for XDEL on the key.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) for each ID and group, with N being the number of entries and records.",
 	Level:     feature.JobRecords,
 	Arguments: []Argument{KeyArgument, {Name: "id", Type: "string", Multiple: true}},
 	Arity:     -3, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "delete"),
+	implies:  "xdel",
 	Class:    Log,
 	Prefetch: func(t *Prefetcher, args [][]byte) { t.named(t.stream(args[1]), args[2:], streams.PackEntries) },
 }, parseXQAbort, runXQAbort, quietXQAbort)
