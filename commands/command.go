@@ -245,6 +245,10 @@ type Command struct {
 	// stores, if non-nil, returns the arguments that a command without DenyOOM may keep in memory.
 	stores     func(args [][]byte) [][]byte
 	configures bool // the command is XQ.SET or XQ.ALTER; see SettingsExceedMemory
+	// Shorten, if non-nil, returns the arguments to log above maxmemory or on a full disk. It must not
+	// modify args, which may be invalid.
+	Shorten     func(args [][]byte) [][]byte
+	spaceAdvice string // see WithSpaceAdvice
 	// CoversDatabase is set if the command has no keys, and works on all keys of the selected database.
 	CoversDatabase bool
 	// Scripts is set if the command runs a script. The request must then carry the restrictions that the node and the user place on

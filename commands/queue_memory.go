@@ -1,14 +1,16 @@
 package commands
 
 import (
+	"fmt"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
 // Workers and operators free memory, so their commands lack DenyOOM. Above maxmemory, those commands
-// are rejected only if they would store long names or filters, or create a stream.
+// are rejected only if they would store long names, filters or results, or create a stream.
 
 // maxFreeText is how many bytes of names such a command may store above maxmemory.
 const maxFreeText = 1024
@@ -19,6 +21,28 @@ func (c *Command) NeedsMemory(args [][]byte) bool {
 		return true
 	}
 	return c.stores != nil && hasLongText(args) && hasLongText(c.stores(args))
+}
+
+// WithSpaceAdvice adds the command's own remedy, if any, to an OOM or MISCONF error. c may be nil.
+func (c *Command) WithSpaceAdvice(err error) error {
+	if c == nil || c.spaceAdvice == "" {
+		return err
+	}
+	return fmt.Errorf("%w (%s)", err, c.spaceAdvice)
+}
+
+// maxFreeError is how many bytes of a job's error are kept above maxmemory or on a full disk.
+const maxFreeError = 256
+
+// shortenError is Command.Shorten for XQ.NACK.
+func shortenError(args [][]byte) [][]byte {
+	o, err := parseXQNack(args)
+	if err != nil || len(o.text) <= maxFreeError {
+		return args
+	}
+	args = slices.Clone(args)
+	args[o.textAt] = clip.Text(args[o.textAt], maxFreeError)
+	return args
 }
 
 func hasLongText(args [][]byte) bool {

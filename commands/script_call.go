@@ -73,6 +73,9 @@ func (r *scriptRun) perform(cmd *Command, args [][]byte) (reply []byte, fatal er
 			return r.errorReply(err), nil
 		}
 	}
+	if r.full != nil && cmd.Shorten != nil && !r.call.BelowLevel(feature.JobRecords) {
+		args = cmd.Shorten(args)
+	}
 	return r.apply(cmd, args)
 }
 
@@ -99,7 +102,7 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 	case r.readOnly && (cmd.Class == Log || cmd.Class == Deferred): // class Deferred covers PUBLISH
 		return nil, errScriptReadOnly
 	case r.full != nil && !r.changes && !r.script.allowOOM && r.needsMemory(cmd, args):
-		return nil, r.full
+		return nil, cmd.WithSpaceAdvice(r.full)
 	}
 	if r.isUnknownForm(cmd, args) {
 		return nil, errScriptUnknown

@@ -22,9 +22,10 @@ var xqAck = Parsed(Command{
 		{Name: "id", Type: "string"}, {Name: "result", Type: "string"},
 	}}},
 	Arity: -5, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:   OneKey(1, "RW", "update"),
-	Class:  Log,
-	stores: func(args [][]byte) [][]byte { return args[3:] },
+	Keys:        OneKey(1, "RW", "update"),
+	Class:       Log,
+	stores:      func(args [][]byte) [][]byte { return args[3:] },
+	spaceAdvice: "results are limited to 1024 bytes until space is freed: send a shorter one, or use XACK",
 	Prefetch: func(t *Prefetcher, args [][]byte) {
 		ids, _ := parseXQAck(args)
 		prefetchAcked(t, slices.Concat(args[:3], ids))

@@ -26,13 +26,15 @@ var xqNack = Parsed(Command{
 	Keys:     OneKey(1, "RW", "update"),
 	Class:    Log,
 	Prefetch: prefetchXQNack,
+	Shorten:  shortenError,
 }, parseXQNack, runXQNack, func(c *Call, o xqNackOptions) bool { return ownsNone(c, o.ids) })
 
 // xqNackOptions are XQ.NACK's arguments.
 type xqNackOptions struct {
 	nackOptions
-	delay int64 // negative to derive it from the mode
-	text  string
+	delay  int64 // negative to derive it from the mode
+	text   string
+	textAt int // the index of text in the arguments
 }
 
 func parseXQNack(args [][]byte) (o xqNackOptions, err error) {
@@ -57,7 +59,7 @@ func parseXQNack(args [][]byte) (o xqNackOptions, err error) {
 				return o, OutOfRange("DELAY", args[i+1], 0, queueopts.MaxWait)
 			}
 		case EqualFold(args[i], "error"):
-			o.text = string(args[i+1])
+			o.text, o.textAt = string(args[i+1]), i+1
 		default:
 			return o, ErrSyntax
 		}

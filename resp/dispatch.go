@@ -106,7 +106,7 @@ func (s *Session) check(cmd *commands.Command, sl *slot) error {
 	}
 	if s.tx.needsMemory(cmd, sl.args) && s.server.node.OutOfMemory(int64(sl.size)) ||
 		cmd.SettingsExceedMemory(s.server.node, s.info.db, sl.args) {
-		return s.server.node.MemoryError()
+		return cmd.WithSpaceAdvice(s.server.node.MemoryError())
 	}
 	return s.pubsub.check(cmd, s.info.proto)
 }

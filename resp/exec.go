@@ -76,7 +76,7 @@ func (s *Session) execRequest(x *execution, watches []replication.Watched) repli
 			q.db = db
 			continue
 		}
-		args, err := prepared(q.command, q.args)
+		args, err := prepared(s.server.node, q.command, q.args)
 		if err = cmp.Or(s.refusedInCluster(q.command, q.args), err, q.checkAlteredLimits(r.Exec)); err != nil {
 			q.Fill(replication.NotRun, wire.AppendError(nil, err.Error()))
 			continue

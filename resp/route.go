@@ -22,7 +22,7 @@ func (s *Session) route(sl *slot) {
 		sl.detach(s.pool)
 		s.wait = sl
 	}
-	args, err := prepared(cmd, sl.args)
+	args, err := prepared(s.server.node, cmd, sl.args)
 	if err != nil {
 		s.refuseRoute(sl, err)
 		return
@@ -73,7 +73,10 @@ func (s *Session) route(sl *slot) {
 }
 
 // prepared returns the arguments with which a client's command is routed and logged.
-func prepared(cmd *commands.Command, args [][]byte) ([][]byte, error) {
+func prepared(node commands.Node, cmd *commands.Command, args [][]byte) ([][]byte, error) {
+	if cmd.Shorten != nil && node.OutOfMemory(0) {
+		args = cmd.Shorten(args)
+	}
 	if cmd.Prepare == nil {
 		return args, nil
 	}

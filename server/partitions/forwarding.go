@@ -23,8 +23,9 @@ func (r forwardingReplica) Accepts() bool { return r.Serving() && r.IsReady() &&
 
 func (r forwardingReplica) Prepare(q *replication.Request, deadline time.Time) error {
 	if routing.NeedsMemory(q) && r.set.o.Memory.Exceeds(0) || (replicaMemory{r.set}).lacksForSettings(q) {
-		return r.set.Packer.MemoryError()
+		return routing.WithSpaceAdvice(q, r.set.Packer.MemoryError())
 	}
+	shortenIf(q, func() bool { return r.set.o.Memory.Exceeds(0) })
 	if r.set.Packer.Active.Load() {
 		r.set.Packer.PrefetchWithin(q, time.Until(deadline))
 	}

@@ -345,8 +345,25 @@ func (pt *Partition) maxGrowth() int64 {
 func (pt *Partition) restrict(q *replication.Request, bytes int64) error {
 	if !routing.NeedsMemory(q) {
 		pt.restrictScripts(q)
+		shortenIf(q, func() bool { return true })
 		return nil
 	}
+	return routing.WithSpaceAdvice(q, pt.growthError(bytes))
+}
+
+// shortenIf applies Command.Shorten to a command or a transaction. It calls full only for the
+// commands that can be shortened.
+func shortenIf(q *replication.Request, full func() bool) {
+	if cmd, _ := q.Op.(*commands.Command); cmd != nil && cmd.Shorten != nil && full() {
+		q.Args = cmd.Shorten(q.Args)
+	}
+	for _, queued := range q.Exec {
+		shortenIf(queued, full)
+	}
+}
+
+// growthError returns the error for a write that the disks have no space for.
+func (pt *Partition) growthError(bytes int64) error {
 	b := pt.set.space.budget.Load()
 	if !b.low() && pt.quorumLow.Load() {
 		return errQuorumLowOnDisk

@@ -66,7 +66,7 @@ func (r *slotRouter) Route(q *replication.Request) error {
 	}
 	if full := r.Options.Full.Load(); full != nil && NeedsMemory(q) {
 		if p, one := q.RouteState.(*route); one && slices.Contains(*full, p.ID) {
-			return commands.ErrOOM
+			return WithSpaceAdvice(q, commands.ErrOOM)
 		}
 		if _, all := q.RouteState.(*everywhere); all && len(*full) > 0 {
 			return commands.ErrOOM
@@ -79,6 +79,12 @@ func (r *slotRouter) Route(q *replication.Request) error {
 func NeedsMemory(q *replication.Request) bool {
 	cmd, _ := q.Op.(*commands.Command)
 	return cmd != nil && cmd.NeedsMemory(q.Args) || slices.ContainsFunc(q.Exec, NeedsMemory)
+}
+
+// WithSpaceAdvice is Command.WithSpaceAdvice for a request.
+func WithSpaceAdvice(q *replication.Request, err error) error {
+	cmd, _ := q.Op.(*commands.Command)
+	return cmd.WithSpaceAdvice(err)
 }
 
 // needsTime reports whether the router may delay submitting a command to its partitions.
