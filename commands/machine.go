@@ -245,7 +245,8 @@ func (m *Machine) Read(r Request, now int64, skipsExpired bool, out []byte) ([]b
 	c := m.readers.Get().(*Call)
 	defer m.readers.Put(c)
 	m.prepare(c, r, now, out)
-	c.skipsExpired = skipsExpired
+	// ErrExpired would put the read into the log, whose older replicas may not support it.
+	c.skipsExpired = skipsExpired || r.Command.Level > c.Level && r.Command.Class == Read
 	c.packs.mayWait = r.InExec || skipsExpired && retriesInLog(r.Command) // these reads cannot be retried on a snapshot view, so they wait for the disk
 	reply, wait, err := m.runRead(c)
 	if err == nil {

@@ -1,7 +1,9 @@
 package commands
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -65,8 +67,19 @@ func (t *Table) Resolve(args [][]byte) (*Command, error) {
 	return nil, unknownInLog("command '" + name + "'")
 }
 
-func unknownInLog(what string) error {
-	return errors.New(what + " is not supported by this version")
+// unsupported ends the errors of Resolve. Nodes of other versions compare it.
+const unsupported = " is not supported by this version"
+
+func unknownInLog(what string) error { return errors.New(what + unsupported) }
+
+// ExplainUnsupported rewrites the reply of an older node that could not resolve a forwarded command.
+// It returns other replies unchanged.
+func ExplainUnsupported(cmd *Command, reply []byte) []byte {
+	if cmd == nil || cmd.Level == 0 || !bytes.HasSuffix(reply, []byte(unsupported+"\r\n")) {
+		return reply
+	}
+	return AppendError(nil, fmt.Errorf("ERR %s requires Millrace %s on the nodes that store the key: finish the upgrade",
+		cmd.Title(), feature.VersionOf(cmd.Level)))
 }
 
 // redisCommandsOf030 are the Redis commands that Millrace 0.3.0 added and that need no new feature level, because they write nothing

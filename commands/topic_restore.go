@@ -29,7 +29,7 @@ func runShardRestore(c *Call) error {
 	case old.Len() > 0 || old.Scheduled().Len() > 0:
 		return errShardNotEmpty
 	}
-	value, err := parseDumpFor(source, c.Args[3])
+	value, err := parseDumpFor(c, source, c.Args[3])
 	if err != nil {
 		return err
 	}

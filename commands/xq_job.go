@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -19,6 +20,7 @@ var xqJob = Parsed(Command{
 	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
 		"and `revision`. What does not apply is null. `NAME` selects a schedule or, with HISTORY, the latest job that it has added.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
+	Level: feature.JobRecords,
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "oneof", Args: []Argument{
 		{Name: "id", Type: "string"}, {Name: "name", Type: "string", Token: "NAME"},
 	}}},

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -18,6 +19,7 @@ var xqRestore = Parsed(Command{
 		"`source`. `source` is deleted. On a topic, it fills the empty shard whose hash tag `source` has, which needs feature level 5.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the size of the value.",
 	Level: 4,
+	Forms: []Form{dumpForm("XQ.RESTORE of a stream of version 0.6.0", feature.JobRecords)},
 	Arguments: []Argument{
 		KeyArgument, {Name: "source", Type: "key", KeySpec: 2}, {Name: "serialized-value", Type: "string"},
 		{Name: "replace", Type: "pure-token", Token: "REPLACE", Optional: true},
@@ -54,7 +56,7 @@ func runXQRestore(c *Call, replace bool) error {
 	case old != nil && !replace:
 		return errBusyKey
 	}
-	value, err := parseDumpFor(source, c.Args[3])
+	value, err := parseDumpFor(c, source, c.Args[3])
 	if err != nil {
 		return err
 	}
@@ -80,10 +82,14 @@ func resetGroupIdle(s *keyspace.StreamValue, now int64) {
 }
 
 // parseDumpFor parses a value that is to get the entries of source.
-func parseDumpFor(source *keyspace.Key, dump []byte) (*keyspace.Dumped, error) {
+func parseDumpFor(c *Call, source *keyspace.Key, dump []byte) (*keyspace.Dumped, error) {
 	entries, err := source.Stream()
 	if err != nil {
 		return nil, err
+	}
+	// Unlike RESTORE, version 0.5.0 accepted its own dumps at any level.
+	if level := keyspace.DumpLevel(dump); level >= feature.JobRecords && c.BelowLevel(level) {
+		return nil, errDumpFormat
 	}
 	value, err := keyspace.ParseDump(dump)
 	if err != nil {

@@ -131,6 +131,10 @@ func (cl *Client) replied(c *call, o replication.Outcome, took time.Duration, re
 	reroute, refused := c.reroute, c.refused
 	cl.mu.Unlock()
 	inner, reply := replies[:len(replies)-1], replies[len(replies)-1]
+	if o == replication.NotRun {
+		cmd, _ := c.r.Op.(*commands.Command)
+		reply = commands.ExplainUnsupported(cmd, reply)
+	}
 	switch nothing := o != replication.WouldChange && commands.IsNull(reply); {
 	case nothing && refused != nil:
 		cl.fill(c, replication.Ran, nil, refused)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/replication"
@@ -110,7 +111,8 @@ func (w *world) submit(keys ...string) {
 	}
 }
 
-var table = control.NewTable()
+// table is that of version 0.5.0, which lacks XQ.JOB.
+var table = commandstest.TableAt(5)
 
 func inWorld(t *testing.T, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
@@ -261,5 +263,15 @@ func TestOldestWriteCountsWhileNoSessionBegins(t *testing.T) {
 		w.stuck.Store(false)
 		w.answered.Add(1)
 		w.wantOldestAfter(t, 4*time.Second, 0)
+	})
+}
+
+func TestReadThatAnOlderNodeLacksNamesTheVersion(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		args := commands.ArgsOf([]string{"XQ.JOB", "jobs", "g", "1-0"})
+		w.client.Submit([]*replication.Request{{Kind: replication.Read, Args: args, Op: control.NewTable().Named(args), Keys: new(commands.Keys), To: w}})
+		if got := <-w.replies; !strings.HasPrefix(got, "-ERR XQ.JOB requires Millrace 0.6.0") {
+			t.Errorf("reply %q", got)
+		}
 	})
 }

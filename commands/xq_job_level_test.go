@@ -1,0 +1,51 @@
+package commands_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
+)
+
+func TestJobOfAnExpiredKeyIsLoggedOnlyAtItsLevel(t *testing.T) {
+	for level, want := range map[uint32]error{5: nil, feature.JobRecords: commands.ErrExpired} {
+		a := applierAt(level)
+		a.do("XGROUP", "CREATE", "jobs", "g", "0", "MKSTREAM")
+		a.do("PEXPIRE", "jobs", "1000")
+		reply, _, err := a.machine.Read(a.request("XQ.JOB", "jobs", "g", "1"), a.now+2000, false, nil)
+		if err != want || err == nil && !strings.HasPrefix(string(reply), "-NOGROUP") {
+			t.Errorf("level %d: %q, %v", level, reply, err)
+		}
+	}
+}
+
+func TestScriptsOfLevel5HaveNoJobRecords(t *testing.T) {
+	queue := func(level uint32) *applier {
+		a := applierAt(level)
+		a.do("XGROUP", "CREATE", "jobs", "g", "0", "MKSTREAM")
+		a.do("XQ.SET", "jobs", "GROUP", "g", "ACKWAIT", "1000")
+		return a
+	}
+	source := queue(feature.JobRecords)
+	source.do("XQ.ALTER", "jobs", "GROUP", "g", "HISTORY", "1000")
+	k, _ := source.machine.State().DB(0).Get([]byte("jobs"), source.now)
+	dump := string(k.AppendDump(nil))
+	restore := source.request("XQ.RESTORE", "{jobs}2", "jobs", dump)
+	if level, _ := restore.Command.Needs(restore.Args); level != feature.JobRecords {
+		t.Errorf("XQ.RESTORE needs level %d", level)
+	}
+	for call, was := range map[string]string{
+		"'xq.job', 'jobs', 'g', 1":                                 "Unknown Redis command",
+		"'xq.ack', 'jobs', 'g', 1, 'r'":                            "Unknown Redis command",
+		"'xq.abort', 'jobs', 1":                                    "Unknown Redis command",
+		"'xq.touch', 'jobs', 'g', 'c', 'ids', 1, 1, 'progress', 1": "syntax error",
+		"'xq.restore', '{jobs}2', 'jobs', ARGV[1]":                 "Bad data format",
+	} {
+		script := []string{"EVAL", "return redis.pcall(" + call + ")", "0", dump}
+		before, since := queue(5).do(script...), queue(feature.JobRecords).do(script...)
+		if !strings.Contains(before, was) || since[0] == '-' {
+			t.Errorf("%s: %q at level 5, then %q", call, before, since)
+		}
+	}
+}
