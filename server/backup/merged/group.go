@@ -1,6 +1,8 @@
 package merged
 
 import (
+	"slices"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
@@ -31,6 +33,23 @@ func (t *Topic) Delayed(group string, now int64) (n int) {
 		}
 	}
 	return n
+}
+
+// HasRecords reports whether a group has records of jobs, which Group.State lacks.
+func (t *Topic) HasRecords(group string) bool {
+	return slices.ContainsFunc(t.shards, func(s shard) bool {
+		return s.groups[group] != nil && s.groups[group].History().Bytes > 0
+	})
+}
+
+// GroupsLevel returns the feature level that the groups of the shards need.
+func (t *Topic) GroupsLevel() (level uint32) {
+	for _, s := range t.shards {
+		for _, g := range s.groups {
+			level = max(level, groups.Level(g))
+		}
+	}
+	return level
 }
 
 func (t *Topic) group(versions topic.GroupVersions, settings topic.GroupSettings) Group {
@@ -80,7 +99,7 @@ func (t *Topic) deliveredUpTo(position func(shard) streams.ID) streams.ID {
 }
 
 // addConsumers copies the consumers and the pending entries of a group, except the undelivered
-// entries that the copy will deliver.
+// entries that the copy will deliver, and canceled jobs.
 func addConsumers(to, from *groups.Group) {
 	owners := map[groups.ConsumerID]groups.ConsumerID{groups.NoOwner: groups.NoOwner}
 	from.EachConsumer(func(id groups.ConsumerID) bool {
@@ -92,6 +111,7 @@ func addConsumers(to, from *groups.Group) {
 	})
 	from.Ascend(streams.ID{}, func(p groups.Pending) bool {
 		switch {
+		case from.Aborted(p.ID):
 		case p.Parked():
 			to.Put(p)
 		case !groups.PassedOver(from, p) || !to.LastID().Less(p.ID):

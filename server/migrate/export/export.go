@@ -50,6 +50,7 @@ const (
 	lostRelease
 	lostUsers
 	lostPauses
+	lostRecords
 	lostLookahead
 	lostParked
 	lostSharding
@@ -74,6 +75,7 @@ func (l Loss) String() string {
 		lostQueueSettings:   "streams that lose their XQ.SET settings",
 		lostQueues:          "work queues, which become plain consumer groups without retries, ordering or dead letters",
 		lostPauses:          "paused consumer groups, which resume",
+		lostRecords:         "work queues that lose their job history, results, errors and progress",
 		lostLookahead:       "entries delivered out of order, acknowledged or not, that a consumer group will deliver again",
 		lostParked:          "parked jobs, which become ordinary pending entries",
 		lostScheduled:       "scheduled entries",
@@ -173,7 +175,7 @@ func (w *Writer) key(db *keyspace.DB, k *keyspace.Key) error {
 	}
 	w.Keys++
 	if s, err := k.Stream(); err == nil {
-		w.loseDelays(s)
+		w.loseJobState(s)
 	}
 	return w.format.key(db.Index(), k)
 }

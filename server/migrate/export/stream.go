@@ -29,10 +29,13 @@ func (r *Report) withoutQueues(s *keyspace.StreamValue) *plainStream {
 	return out
 }
 
-// loseDelays counts the jobs of a stream whose redelivery is not due yet.
-func (w *Writer) loseDelays(s *keyspace.StreamValue) {
+// loseJobState counts the jobs of a stream whose redelivery is not due yet, and its groups with records.
+func (w *Writer) loseJobState(s *keyspace.StreamValue) {
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		w.Losses[lostDelays] += g.HeldAt(w.now)
+		if g.History().Bytes > 0 {
+			w.Losses[lostRecords]++
+		}
 		return true
 	})
 }

@@ -36,6 +36,8 @@ func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
 		{"level 3", 3, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
 		{"level 4", 4, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
 		{"level 5", 5, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
+		{"canceled", 6, "XQ.ABORT jobs 1", "", ":1 $17 last-delivered-id"},
+		{"records", 6, "XQ.ALTER jobs GROUP g HISTORY 9000; XQ.ACK jobs g 1 result", "results, errors and progress: 1", ":1 $17"},
 		{"parked", 5, "XNACK jobs g FATAL IDS 1 1", "", ":2 $17 last-delivered-id $3 1-0"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -114,7 +116,7 @@ func TestLinesKeepQueueSettings(t *testing.T) {
 	w := export.NewWriter(&file, export.Options{Match: "*"}, now)
 	must.OK(t, w.Partition(from.machine.State().View()))
 	must.OK(t, w.Close())
-	if lost := w.Lost(); lost != nil {
+	if lost := w.Lost(); len(lost) != 1 || !strings.HasSuffix(lost[0], "errors and progress: 1") { // of the parked job
 		t.Errorf("lost %q", lost)
 	}
 	must.OK(t, to.load(file.String()))

@@ -35,6 +35,9 @@ func (w *Writer) flatten(t *merged.Topic) *flatTopic {
 	for _, g := range flat.groups {
 		w.Losses[lostDelays] += t.Delayed(g.Name, w.now)
 		w.Losses[lostDeliveries] += int(g.Repeated)
+		if t.HasRecords(g.Name) {
+			w.Losses[lostRecords]++
+		}
 	}
 	return flat
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/server/backup/merged"
@@ -228,6 +229,9 @@ func (c *targetCheck) topic(t *merged.Topic) {
 			call{"XGROUP", "CREATECONSUMER", key, "", ""}, call{"XQ.PAUSE", key, ""},
 			call{"XCLAIM", key, "", "", invalid, invalid}, call{"XNACK", key, "", invalid, "IDS", 1, invalid})
 	}
+	if t.GroupsLevel() >= feature.JobRecords {
+		c.jobRecords(name)
+	}
 	for _, dead := range deadLetterTopics(t) {
 		c.probe(name, call{"XADD", dead, invalid, "", ""})
 	}
@@ -243,6 +247,17 @@ func (c *targetCheck) topic(t *merged.Topic) {
 			c.space.unstaged = name
 		}
 	}
+}
+
+// jobRecords checks that the node can store the records of jobs, and their settings.
+func (c *targetCheck) jobRecords(name string) {
+	c.send(call{"XQ.SET", name, "GROUP", "", "HISTORY", invalid}, func(_ any, err error) error {
+		if errcode.IsBelowLevel(err) || errcode.Is(err, errcode.Syntax) {
+			return fmt.Errorf("the job records of %.200q need Millrace %s at feature level %d: %w",
+				name, feature.VersionOf(feature.JobRecords), feature.JobRecords, err)
+		}
+		return nil
+	})
 }
 
 func (c *targetCheck) scheduled(name string, withCron bool) {

@@ -190,3 +190,37 @@ func TestRejectedReplaceOfLargeKeysChangesNothing(t *testing.T) {
 		t.Errorf("temporary keys remain: %s", got)
 	}
 }
+
+func TestImportKeepsOrReportsJobRecords(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each case")
+	n := newTarget(t, "--proto-max-bulk-len", "1mb")
+	n.do("XGROUP CREATE small g 0 MKSTREAM; XGROUP CREATE large g 0 MKSTREAM")
+	queries := "PING"
+	for _, key := range []string{"jobs", "small", "large"} {
+		n.do("XQ.ALTER " + key + " GROUP g ACKWAIT 3600000 HISTORY 3600000")
+		for _, report := range []string{"XQ.ACK %s g %s saved", "XQ.TOUCH %s g c IDS 1 %s PROGRESS half", "XQ.ABORT %s %s"} {
+			id := n.do("XADD " + key + " * f v")
+			n.do(fmt.Sprintf("XCLAIM %s g c 0 %s FORCE; XGROUP SETID %[1]s g $", key, id))
+			n.do(fmt.Sprintf(report, key, id))
+			queries += "; XQ.JOB " + key + " g " + id
+		}
+	}
+	for range 3 {
+		n.do("XADD large * f " + strings.Repeat("x", 500_000))
+	}
+	want := n.do(queries)
+	must.OK(t, n.run("backup --fast --to backup"))
+	n.do("FLUSHALL; ACL SETUSER ann on >x ~* +@all -xq.restore")
+	must.OK(t, n.run("import --from backup"))
+	if got := n.do(queries); got != want || strings.Count(got, "saved") != 3 {
+		t.Errorf("imported\n%s\nwant\n%s", got, want)
+	}
+	for line, want := range map[string]string{
+		"export --from backup --to dump.rdb":                                              "results, errors and progress: 3",
+		"import --replace --user ann --password-file password --from backup --match jobs": `"g" loses its job history`,
+	} {
+		if out, err := n.output(line); !strings.Contains(out, want) {
+			t.Errorf("%s: %s, %v", line, out, err)
+		}
+	}
+}

@@ -313,6 +313,9 @@ func (c *topicCopy) describe(to io.Writer) {
 		if g.Repeated > 0 {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)
 		}
+		if c.HasRecords(g.Name) {
+			fmt.Fprintf(to, "  Group %.200q loses its job history, results, errors and progress.\n", g.Name)
+		}
 		if n := c.Delayed(g.Name, time.Now().UnixMilli()); n > 0 {
 			fmt.Fprintf(to, "  Group %.200q retries %s at once, without BACKOFF or DELAY.\n", g.Name, display.Count(n, "job", "jobs"))
 		}

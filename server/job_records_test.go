@@ -1,0 +1,77 @@
+package server
+
+import (
+	"bytes"
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// recordJobs gives the stream a and the topic t records of each kind. It returns the script for
+// client.expect that checks them.
+func recordJobs(t *testing.T, c *client) (check string) {
+	c.expect(t, "XGROUP CREATE a g 0 MKSTREAM\nXQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
+	for _, key := range []string{"a", "t"} {
+		fill := runningJobs(t, c, key)
+		c.expect(t, fill(`
+			XQ.ACK KEY g #0 saved
+			XQ.TOUCH KEY g c IDS 1 #1 PROGRESS half
+			XQ.NACK KEY g c FATAL IDS 1 #2 ERROR boom
+			XQ.ABORT KEY #3`))
+		check += fill(`
+			XQ.JOB KEY g #0 => done .*result saved
+			XQ.JOB KEY g #1 => running .*progress half
+			XQ.JOB KEY g #2 => parked .*error boom
+			XQ.JOB KEY g #3 => cancelled`)
+	}
+	return check
+}
+
+func TestJobRecordsSurviveCopiesAndBackups(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk(), inPartitions(2))
+	c := dial(t, p)
+	check := recordJobs(t, c)
+	c.expect(t, "COPY a {a}2\nXQ.SET a GROUP g ACKWAIT 1000 HISTORY 0\nRENAME {a}2 a"+check)
+	c.mustWords(t, "RESTORE", "a", "0", fmt.Sprint(c.must(t, "DUMP a")), "REPLACE")
+	c.expect(t, check)
+	dir := filepath.Join(t.TempDir(), "restored")
+	_, err := Restore(bytes.NewReader(backupOf(t, p)), dir, RestoreOptions{Partitions: 3})
+	must.OK(t, err)
+	dial(t, start(t, vfs.OS(), inPartitions(3), func(c *config.Config) { c.Dir = dir })).expect(t, check)
+}
+
+func TestJobRecordsSurviveASplit(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := newClockCluster(t, 3)
+		c.start()
+		check := recordJobs(t, c.nodes[0].client)
+		c.nodes[0].must(t, "MILLRACE SPLIT 1 9000")
+		time.Sleep(10 * time.Second)
+		c.nodes[1].expect(t, `MILLRACE OVERVIEW => "slots":"9000-16383","bytes"`+check)
+	})
+}
+
+func TestJobRecordsReachAStandby(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c, standby, shared := newClockCluster(t, 1), newClockCluster(t, 1), newDisk()
+		must.OK(t, shared.MkdirAll(backupDir, 0o700))
+		c.backups, standby.backups = shared, shared
+		c.configure = func(s *config.Config) { s.BackupTo, s.BackupLog = backupDir, true }
+		standby.configure = func(s *config.Config) { s.BackupTo, s.BackupLog, s.Follow = backupDir, true, true }
+		c.start()
+		time.Sleep(5 * time.Second)
+		standby.start()
+		check := recordJobs(t, c.nodes[0].client)
+		c.nodes[0].must(t, "MILLRACE DEMOTE")
+		time.Sleep(5 * time.Second)
+		standby.nodes[0].expect(t, check)
+		standby.nodes[0].must(t, "MILLRACE PROMOTE")
+		standby.nodes[0].expect(t, check)
+	})
+}
