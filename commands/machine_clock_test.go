@@ -50,6 +50,7 @@ func TestClockStepKeepsDurations(t *testing.T) {
 		"EXCLUSIVE":    {queue + "ACKWAIT 4500 EXCLUSIVE" + take + "; XACK jobs g 1-0", read},
 		"backoff":      {queue + "ACKWAIT 60000 ORDERBY k" + take + "; XQ.NACK jobs g first FAIL IDS 1 1-0 DELAY 4500", read},
 		"parked":       {queue + "ACKWAIT 4500" + take + "; XQ.NACK jobs g first FATAL IDS 1 1-0", read},
+		"HISTORY":      {queue + "ACKWAIT 60000 HISTORY 4500" + take + "; XACK jobs g 1-0", "EVAL return(redis.call('XQ.JOB','jobs','g','1-0')[4]) 1 jobs"},
 		"RATE":         {queue + "ACKWAIT 60000 RATE 1 4500" + take, read},
 		"KEYRATE":      {queue + "ACKWAIT 60000 FAIRBY k KEYRATE 1 4500" + take, read},
 		"pause":        {queue + "ACKWAIT 60000; XQ.PAUSE jobs g 4500", read},

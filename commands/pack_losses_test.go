@@ -102,7 +102,7 @@ func (a *applier) applyWithLoss(r commands.Request, loss commands.Loss) (err err
 func TestLossFailsShortIDsButNotCounts(t *testing.T) {
 	for _, shape := range []string{
 		"XDEL a %d", "XDELEX a IDS 1 %d", "XACKDEL a g IDS 1 %d", "XCLAIM a g d 1 %d RETRYCOUNT 2",
-		"XNACK a g FAIL IDS 1 %d RETRYCOUNT 2", "XQ.NACK a g c FAIL IDS 1 %d DELAY 2",
+		"XNACK a g FAIL IDS 1 %d RETRYCOUNT 2", "XQ.NACK a g c FAIL IDS 1 %d DELAY 2", "XQ.ABORT a %d",
 	} {
 		a := newApplier().packing(1, 2)
 		a.packer.Shared = true
