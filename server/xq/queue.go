@@ -44,6 +44,23 @@ func (c Client) Touch(j Jobs) (lost []string, _ error) {
 	return c.forJobs([]any{"XQ.TOUCH", j.Stream, j.Group, j.Consumer}, j.IDs)
 }
 
+// Progress is like Touch for one job, and also sets its progress.
+func (c Client) Progress(j Jobs, text []byte) (lost []string, _ error) {
+	return c.forJobs([]any{"XQ.TOUCH", j.Stream, j.Group, j.Consumer}, j.IDs, "PROGRESS", text)
+}
+
+// Ack acknowledges jobs, and returns how many were pending. results is empty, or has one for each ID.
+func (c Client) Ack(j Jobs, results [][]byte) (int64, error) {
+	if len(results) == 0 {
+		return c.Do(append([]any{"XACK", j.Stream, j.Group}, redisconn.Args(j.IDs)...)...).Int64()
+	}
+	args := []any{"XQ.ACK", j.Stream, j.Group}
+	for i, id := range j.IDs {
+		args = append(args, id, results[i])
+	}
+	return c.Do(args...).Int64()
+}
+
 // Nack releases jobs, and returns those that the consumer does not own.
 func (c Client) Nack(j Jobs, f Failure) (lost []string, _ error) {
 	mode := "SILENT"

@@ -180,7 +180,7 @@ func (x *Delivery) GetDeliveries() int64 {
 	return 0
 }
 
-// The first request specifies what to consume. In later requests, only the lists of IDs are used.
+// The first request specifies what to consume. In later requests, only the lists of IDs, results and progress are used.
 type ConsumeRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
@@ -193,9 +193,12 @@ type ConsumeRequest struct {
 	// overrides it.
 	ClaimAfterMs int64 `protobuf:"varint,5,opt,name=claim_after_ms,json=claimAfterMs,proto3" json:"claim_after_ms,omitempty"`
 	// The IDs of entries to acknowledge, to release, and to extend because the consumer is still processing them.
-	Acknowledge   []string `protobuf:"bytes,6,rep,name=acknowledge,proto3" json:"acknowledge,omitempty"`
-	Release       []string `protobuf:"bytes,7,rep,name=release,proto3" json:"release,omitempty"`
-	Extend        []string `protobuf:"bytes,8,rep,name=extend,proto3" json:"extend,omitempty"`
+	Acknowledge []string `protobuf:"bytes,6,rep,name=acknowledge,proto3" json:"acknowledge,omitempty"`
+	Release     []string `protobuf:"bytes,7,rep,name=release,proto3" json:"release,omitempty"`
+	Extend      []string `protobuf:"bytes,8,rep,name=extend,proto3" json:"extend,omitempty"`
+	// The result of each job in acknowledge, and the progress of the only job in extend. See Acknowledge and Extend.
+	Results       [][]byte `protobuf:"bytes,9,rep,name=results,proto3" json:"results,omitempty"`
+	Progress      []byte   `protobuf:"bytes,10,opt,name=progress,proto3,oneof" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -286,15 +289,31 @@ func (x *ConsumeRequest) GetExtend() []string {
 	return nil
 }
 
+func (x *ConsumeRequest) GetResults() [][]byte {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *ConsumeRequest) GetProgress() []byte {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
 type ConsumeResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Deliveries []*Delivery            `protobuf:"bytes,1,rep,name=deliveries,proto3" json:"deliveries,omitempty"`
 	// The entries whose acknowledgment is on disk.
 	Acknowledged []string `protobuf:"bytes,2,rep,name=acknowledged,proto3" json:"acknowledged,omitempty"`
-	// Entries that this consumer no longer owns, because another consumer claimed them.
-	Lost          []string `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Entries that this consumer no longer owns, because another consumer claimed them or they were canceled.
+	Lost []string `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`
+	// Whether the entries were acknowledged without their results, because memory or the disk is full.
+	ResultsDropped bool `protobuf:"varint,4,opt,name=results_dropped,json=resultsDropped,proto3" json:"results_dropped,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ConsumeResponse) Reset() {
@@ -346,6 +365,13 @@ func (x *ConsumeResponse) GetLost() []string {
 		return x.Lost
 	}
 	return nil
+}
+
+func (x *ConsumeResponse) GetResultsDropped() bool {
+	if x != nil {
+		return x.ResultsDropped
+	}
+	return false
 }
 
 type ReadGroupRequest struct {
@@ -481,10 +507,12 @@ func (x *ReadGroupResponse) GetDeliveries() []*Delivery {
 }
 
 type AcknowledgeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	Ids           []string               `protobuf:"bytes,3,rep,name=ids,proto3" json:"ids,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Ids    []string               `protobuf:"bytes,3,rep,name=ids,proto3" json:"ids,omitempty"`
+	// No results, or one for each ID, of at most 64 KiB. They are kept only if the group has the setting history_ms.
+	Results       [][]byte `protobuf:"bytes,4,rep,name=results,proto3" json:"results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -536,6 +564,13 @@ func (x *AcknowledgeRequest) GetGroup() string {
 func (x *AcknowledgeRequest) GetIds() []string {
 	if x != nil {
 		return x.Ids
+	}
+	return nil
+}
+
+func (x *AcknowledgeRequest) GetResults() [][]byte {
+	if x != nil {
+		return x.Results
 	}
 	return nil
 }
@@ -597,7 +632,7 @@ type ReleaseRequest struct {
 	Failed bool `protobuf:"varint,6,opt,name=failed,proto3" json:"failed,omitempty"`
 	// Whether the failure is permanent. The entries then move to the group's dead-letter stream, if it has one.
 	Fatal bool `protobuf:"varint,7,opt,name=fatal,proto3" json:"fatal,omitempty"`
-	// The error message to store in the dead letter.
+	// The error message to store with the job, and in its dead letter.
 	Error         string `protobuf:"bytes,8,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -743,11 +778,13 @@ func (x *ReleaseResponse) GetLost() []string {
 }
 
 type ExtendRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	Consumer      string                 `protobuf:"bytes,3,opt,name=consumer,proto3" json:"consumer,omitempty"`
-	Ids           []string               `protobuf:"bytes,4,rep,name=ids,proto3" json:"ids,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Stream   string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group    string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Consumer string                 `protobuf:"bytes,3,opt,name=consumer,proto3" json:"consumer,omitempty"`
+	Ids      []string               `protobuf:"bytes,4,rep,name=ids,proto3" json:"ids,omitempty"`
+	// The progress of the job, at most 1 KiB. It needs a work queue, and exactly one ID.
+	Progress      []byte `protobuf:"bytes,5,opt,name=progress,proto3,oneof" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -810,9 +847,16 @@ func (x *ExtendRequest) GetIds() []string {
 	return nil
 }
 
+func (x *ExtendRequest) GetProgress() []byte {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
 type ExtendResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Entries that this consumer no longer owns, because another consumer claimed them.
+	// Entries that this consumer no longer owns, because another consumer claimed them or they were canceled.
 	Lost          []string `protobuf:"bytes,1,rep,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2341,7 +2385,7 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x06fields\x18\x02 \x03(\v2\x12.millrace.v1.FieldR\x06fields\x12\x1e\n" +
 	"\n" +
 	"deliveries\x18\x03 \x01(\x03R\n" +
-	"deliveries\"\xf5\x01\n" +
+	"deliveries\"\xbd\x02\n" +
 	"\x0eConsumeRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1a\n" +
@@ -2351,13 +2395,18 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x0eclaim_after_ms\x18\x05 \x01(\x03R\fclaimAfterMs\x12 \n" +
 	"\vacknowledge\x18\x06 \x03(\tR\vacknowledge\x12\x18\n" +
 	"\arelease\x18\a \x03(\tR\arelease\x12\x16\n" +
-	"\x06extend\x18\b \x03(\tR\x06extend\"\x80\x01\n" +
+	"\x06extend\x18\b \x03(\tR\x06extend\x12\x18\n" +
+	"\aresults\x18\t \x03(\fR\aresults\x12\x1f\n" +
+	"\bprogress\x18\n" +
+	" \x01(\fH\x00R\bprogress\x88\x01\x01B\v\n" +
+	"\t_progress\"\xa9\x01\n" +
 	"\x0fConsumeResponse\x125\n" +
 	"\n" +
 	"deliveries\x18\x01 \x03(\v2\x15.millrace.v1.DeliveryR\n" +
 	"deliveries\x12\"\n" +
 	"\facknowledged\x18\x02 \x03(\tR\facknowledged\x12\x12\n" +
-	"\x04lost\x18\x03 \x03(\tR\x04lost\"\xb1\x01\n" +
+	"\x04lost\x18\x03 \x03(\tR\x04lost\x12'\n" +
+	"\x0fresults_dropped\x18\x04 \x01(\bR\x0eresultsDropped\"\xb1\x01\n" +
 	"\x10ReadGroupRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1a\n" +
@@ -2368,11 +2417,12 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x11ReadGroupResponse\x125\n" +
 	"\n" +
 	"deliveries\x18\x01 \x03(\v2\x15.millrace.v1.DeliveryR\n" +
-	"deliveries\"T\n" +
+	"deliveries\"n\n" +
 	"\x12AcknowledgeRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x10\n" +
-	"\x03ids\x18\x03 \x03(\tR\x03ids\"9\n" +
+	"\x03ids\x18\x03 \x03(\tR\x03ids\x12\x18\n" +
+	"\aresults\x18\x04 \x03(\fR\aresults\"9\n" +
 	"\x13AcknowledgeResponse\x12\"\n" +
 	"\facknowledged\x18\x01 \x01(\x03R\facknowledged\"\xcb\x01\n" +
 	"\x0eReleaseRequest\x12\x16\n" +
@@ -2386,12 +2436,14 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x05error\x18\b \x01(\tR\x05error\"A\n" +
 	"\x0fReleaseResponse\x12\x1a\n" +
 	"\breleased\x18\x01 \x01(\x03R\breleased\x12\x12\n" +
-	"\x04lost\x18\x02 \x03(\tR\x04lost\"k\n" +
+	"\x04lost\x18\x02 \x03(\tR\x04lost\"\x99\x01\n" +
 	"\rExtendRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1a\n" +
 	"\bconsumer\x18\x03 \x01(\tR\bconsumer\x12\x10\n" +
-	"\x03ids\x18\x04 \x03(\tR\x03ids\"$\n" +
+	"\x03ids\x18\x04 \x03(\tR\x03ids\x12\x1f\n" +
+	"\bprogress\x18\x05 \x01(\fH\x00R\bprogress\x88\x01\x01B\v\n" +
+	"\t_progress\"$\n" +
 	"\x0eExtendResponse\x12\x12\n" +
 	"\x04lost\x18\x01 \x03(\tR\x04lost\"\xa6\x01\n" +
 	"\x0ePendingRequest\x12\x16\n" +
@@ -2656,6 +2708,8 @@ func file_millrace_v1_groups_proto_init() {
 		return
 	}
 	file_millrace_v1_types_proto_init()
+	file_millrace_v1_groups_proto_msgTypes[3].OneofWrappers = []any{}
+	file_millrace_v1_groups_proto_msgTypes[11].OneofWrappers = []any{}
 	file_millrace_v1_groups_proto_msgTypes[19].OneofWrappers = []any{}
 	file_millrace_v1_groups_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}

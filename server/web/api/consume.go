@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/errcode"
 )
 
 func (g *groups) Read(ctx context.Context, r *millracev1.ReadGroupRequest) (*millracev1.ReadGroupResponse, error) {
@@ -186,10 +187,12 @@ func (c *consumeCall) handleRequests(ctx context.Context, r *millracev1.ConsumeR
 
 func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRequest) error {
 	response := new(millracev1.ConsumeResponse)
-	if len(r.Acknowledge) > 0 {
-		if err := c.do(ctx, "XACK", appendTexts([]any{c.key, c.group}, r.Acknowledge)...).Err(); err != nil {
+	if len(r.Acknowledge)+len(r.Results) > 0 {
+		dropped, err := c.acknowledge(ctx, r)
+		if err != nil {
 			return err
 		}
+		response.ResultsDropped = dropped
 		response.Acknowledged = r.Acknowledge
 		c.forget(r.Acknowledge)
 	}
@@ -199,8 +202,10 @@ func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRe
 		}
 		c.forget(r.Release)
 	}
-	if len(r.Extend) > 0 {
-		extended, err := (&groups{API: c.API}).Extend(ctx, &millracev1.ExtendRequest{Stream: c.key, Group: c.group, Consumer: c.consumer, Ids: r.Extend})
+	if len(r.Extend) > 0 || r.Progress != nil {
+		extended, err := (&groups{API: c.API}).Extend(ctx, &millracev1.ExtendRequest{
+			Stream: c.key, Group: c.group, Consumer: c.consumer, Ids: r.Extend, Progress: r.Progress,
+		})
 		if err != nil {
 			return err
 		}
@@ -211,6 +216,20 @@ func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRe
 		return nil
 	}
 	return c.send(response)
+}
+
+// acknowledge drops the results if the node has no space for them. An error would end the call, and
+// finished jobs would run again.
+func (c *consumeCall) acknowledge(ctx context.Context, r *millracev1.ConsumeRequest) (dropped bool, err error) {
+	service := &groups{API: c.API}
+	request := &millracev1.AcknowledgeRequest{Stream: c.key, Group: c.group, Ids: r.Acknowledge, Results: r.Results}
+	_, err = service.Acknowledge(ctx, request)
+	if len(r.Results) == 0 || !errcode.Is(err, errcode.OOM, errcode.Misconf) {
+		return false, err
+	}
+	request.Results = nil
+	_, err = service.Acknowledge(ctx, request)
+	return true, err
 }
 
 // forget removes entries from held, which frees capacity for further deliveries.

@@ -7,11 +7,11 @@
 //     dedicated connection.
 //  3. No delivered entry is lost: entries that a call has read from a group and the client has not acknowledged are released when the
 //     call ends.
-//  4. A Follow call has no dedicated connection. It reads when it is notified that the stream has changed, and registers for the
+//  4. Streams.Follow has no dedicated connection. It reads when it is notified that the stream has changed, and registers for the
 //     notification before it reads, so no change is missed.
 //  5. No request is read before its client is admitted. A large request counts toward maxmemory while it is read.
-//  6. A call with a read token runs as http-token-user or not at all. It is Read or Follow, on a stream that the token names, and each
-//     of its commands starts while the token is valid.
+//  6. A call with a read token runs as http-token-user or not at all. It is Read or Follow, on a stream that the token names, or Get or
+//     Follow of a job that it names. Each command whose reply it receives starts while the token is valid.
 //
 // All three protocols run the same methods. Imported by server/web.
 package api

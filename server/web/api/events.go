@@ -14,6 +14,7 @@ import (
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/server/web/loopback"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 const (
@@ -63,13 +64,27 @@ func (e *events) RecvMsg(into any) error {
 
 // SendMsg sends a response.
 func (e *events) SendMsg(response any) error {
-	var b []byte
-	if f, ok := response.(*millracev1.FollowResponse); ok {
-		b = e.appendFollowed(nil, f)
-	} else {
-		b = appendEvent(nil, "", response.(proto.Message))
+	switch r := response.(type) {
+	case *millracev1.FollowResponse:
+		return e.write(e.appendFollowed(nil, r))
+	case *millracev1.Job:
+		return e.write(appendJob(nil, r))
 	}
-	return e.write(b)
+	return e.write(appendEvent(nil, "", response.(proto.Message)))
+}
+
+// appendJob appends the state of a job. It has no event ID, since a reconnect begins with the current state.
+func appendJob(b []byte, job *millracev1.Job) []byte {
+	b = appendEvent(b, "", job)
+	if (xq.Job{State: job.State}).Active() {
+		return b
+	}
+	return appendEnd(b, job.State)
+}
+
+func appendEnd(b []byte, reason string) []byte {
+	b = append(b, "event: end\nid: "+endEventID+"\ndata: {\"reason\": "...)
+	return append(jsonbytes.AppendText(b, reason), "}\n\n"...)
 }
 
 // appendFollowed appends an event for each entry. A reconnecting browser sends the id of the last event. If there are no entries, it
@@ -83,8 +98,7 @@ func (e *events) appendFollowed(b []byte, f *millracev1.FollowResponse) []byte {
 	}
 	switch {
 	case f.End != "":
-		b = append(b, "event: end\nid: "+endEventID+"\ndata: {\"reason\": "...)
-		b = append(jsonbytes.AppendText(b, f.End), "}\n\n"...)
+		b = appendEnd(b, f.End)
 	case len(f.Entries) == 0 && e.marksStart:
 		b = appendPosition(b, startMark+f.Position)
 	case len(f.Entries) == 0:

@@ -162,8 +162,8 @@ func (s *streams) readNext(ctx context.Context, r *millracev1.FollowRequest, pos
 }
 
 // awaitRetry waits if err is temporary, and otherwise returns it.
-func (s *streams) awaitRetry(ctx context.Context, err error) error {
-	if c := code(err); c != codes.Unavailable && c != codes.Unknown || !s.node.Serves() {
+func (a *API) awaitRetry(ctx context.Context, err error) error {
+	if c := code(err); c != codes.Unavailable && c != codes.Unknown || !a.node.Serves() {
 		return err
 	}
 	syncx.Sleep(ctx, retryAfter)

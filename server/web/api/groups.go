@@ -40,22 +40,42 @@ func (g *groups) Delete(ctx context.Context, r *millracev1.DeleteGroupRequest) (
 	return &millracev1.DeleteGroupResponse{Deleted: deleted == 1}, err
 }
 
+var errNoIDs = invalid("ids must have at least one ID")
+
 func (g *groups) Acknowledge(ctx context.Context, r *millracev1.AcknowledgeRequest) (*millracev1.AcknowledgeResponse, error) {
-	done, err := g.do(ctx, "XACK", appendTexts([]any{r.Stream, r.Group}, r.Ids)...).Int64()
+	switch {
+	case len(r.Results) > 0 && len(r.Results) != len(r.Ids):
+		return nil, invalid("results must be empty, or have one result for each ID")
+	case len(r.Ids) == 0:
+		return nil, errNoIDs
+	}
+	done, err := g.xq(ctx).Ack(xq.Jobs{Stream: r.Stream, Group: r.Group, IDs: r.Ids}, r.Results)
 	return &millracev1.AcknowledgeResponse{Acknowledged: done}, err
 }
 
 func (g *groups) Release(ctx context.Context, r *millracev1.ReleaseRequest) (*millracev1.ReleaseResponse, error) {
+	if len(r.Ids) == 0 {
+		return nil, errNoIDs
+	}
 	failure := xq.Failure{Failed: r.Failed, Fatal: r.Fatal, DelayMs: r.DelayMs, Error: r.Error}
 	lost, err := g.xq(ctx).Nack(xq.Jobs{Stream: r.Stream, Group: r.Group, Consumer: r.Consumer, IDs: r.Ids}, failure)
 	return &millracev1.ReleaseResponse{Released: int64(len(r.Ids) - len(lost)), Lost: lost}, err
 }
 
 func (g *groups) Extend(ctx context.Context, r *millracev1.ExtendRequest) (*millracev1.ExtendResponse, error) {
-	if len(r.Ids) == 0 {
-		return nil, invalid("ids must have at least one ID")
+	owned := xq.Jobs{Stream: r.Stream, Group: r.Group, Consumer: r.Consumer, IDs: r.Ids}
+	var lost []string
+	var err error
+	switch {
+	case r.Progress != nil && len(r.Ids) != 1:
+		err = invalid("progress needs exactly one ID to extend")
+	case len(r.Ids) == 0:
+		err = errNoIDs
+	case r.Progress != nil:
+		lost, err = g.xq(ctx).Progress(owned, r.Progress)
+	default:
+		lost, err = g.xq(ctx).Touch(owned)
 	}
-	lost, err := g.xq(ctx).Touch(xq.Jobs{Stream: r.Stream, Group: r.Group, Consumer: r.Consumer, IDs: r.Ids})
 	return &millracev1.ExtendResponse{Lost: lost}, err
 }
 

@@ -96,7 +96,7 @@ func operation(c call, answers schemas) object {
 		{"tags", []string{c.Service}}, {"operationId", strings.ToLower(c.Service) + c.Call},
 		{"summary", strings.TrimSuffix(first, ".")}, {"description", commentOf(c)},
 	}
-	if c.Service == "Streams" && (c.Call == "Read" || c.Call == "Follow") {
+	if slices.Contains([]string{"Streams.Read", "Streams.Follow", "Jobs.Get", "Jobs.Follow"}, c.Service+"."+c.Call) {
 		o = append(o, member{"security", []object{{}, {{"user", []string{}}}, {{"token", []string{}}}}})
 	}
 	var parameters []object

@@ -57,9 +57,9 @@ const (
 
 func laneOf(cmd redis.Cmder) lane {
 	switch cmd.Args()[0] {
-	case "XRANGE", "XREVRANGE", "XREAD", "XQ.RANGE", "XQ.SCHEDULED":
+	case "XRANGE", "XREVRANGE", "XREAD", "XQ.RANGE", "XQ.SCHEDULED", "XQ.JOB":
 		return reads
-	case "XADD", "EVAL", "XACK", "XQ.NACK", "XQ.TOUCH", "XQ.SCHEDULE", "PUBLISH":
+	case "XADD", "EVAL", "XACK", "XQ.ACK", "XQ.NACK", "XQ.TOUCH", "XQ.SCHEDULE", "PUBLISH":
 		return writes
 	}
 	return common

@@ -46,6 +46,11 @@ var Routes = []Route{
 	{"POST /v1/streams/{stream}/groups/{group}/settings", "Groups", "UpdateSettings", "*"},
 	{"POST /v1/streams/{stream}/groups/{group}/redrive", "Groups", "Redrive", "*"},
 
+	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}", "Jobs", "Get", ""},
+	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}/follow", "Jobs", "Follow", ""},
+	{"GET /v1/streams/{stream}/groups/{group}/named-jobs/{name}", "Jobs", "GetByName", ""},
+	{"POST /v1/streams/{stream}/jobs/{id}/cancel", "Jobs", "Cancel", "*"},
+
 	{"POST /v1/channels/{channel}/messages", "Messages", "Publish", "*"},
 	{"GET /v1/channels/{channels}/messages", "Messages", "Subscribe", ""},
 

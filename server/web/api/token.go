@@ -21,8 +21,9 @@ import (
 // tokenParameter is the query parameter for a read token. An EventSource cannot set headers.
 const tokenParameter = "token"
 
-// ErrTokenScope rejects a request with a read token for anything but Read and Follow.
-var ErrTokenScope = loopback.Refuse(http.StatusForbidden, "a read token permits only Read and Follow of streams: use a password for this request")
+// ErrTokenScope rejects a request with a read token for any call that its claims do not permit.
+var ErrTokenScope = loopback.Refuse(http.StatusForbidden,
+	"a read token permits only Read and Follow of the streams, or Get and Follow of the jobs, that it names: use a password for this request")
 
 // errTokenRequestSize bounds the memory that the holder of a token, who may be anyone, can occupy.
 var errTokenRequestSize = status.Error(codes.OutOfRange, fmt.Sprintf("a request with a read token is limited to %d bytes", smallBody))
@@ -90,10 +91,17 @@ func (a *API) verifyToken(ctx context.Context, tokens []string, method string) (
 	if err != nil {
 		return nil, nil, unauthenticated(err.Error())
 	}
-	if method != millracev1.Streams_Read_FullMethodName && method != millracev1.Streams_Follow_FullMethodName {
+	if !permitsCall(&grant, method) {
 		return nil, nil, ErrTokenScope
 	}
 	return context.WithValue(ctx, grantKey{}, &grant), &loopback.Login{User: settings.User, ByToken: true}, nil
+}
+
+func permitsCall(grant *readtoken.Grant, method string) bool {
+	if len(grant.Jobs) > 0 {
+		return method == millracev1.Jobs_Get_FullMethodName || method == millracev1.Jobs_Follow_FullMethodName
+	}
+	return method == millracev1.Streams_Read_FullMethodName || method == millracev1.Streams_Follow_FullMethodName
 }
 
 // verifyHTTPToken is verifyToken for HTTP/1.1. It also limits the request's body.
@@ -112,6 +120,12 @@ func (a *API) verifyHTTPToken(r *http.Request, tokens []string, method string) (
 
 // checkScope returns the stream of a request, or an error if the grant does not permit it.
 func checkScope(grant *readtoken.Grant, request any) (stream string, _ error) {
+	if r, ok := request.(*millracev1.JobRequest); ok {
+		if !grant.PermitsJob(readtoken.Job{Stream: r.Stream, Group: r.Group, ID: r.Id}) {
+			return "", loopback.Refuse(http.StatusForbidden, "the read token does not permit this job: name it in the claim stream_jobs")
+		}
+		return r.Stream, nil
+	}
 	r, ok := request.(interface{ GetStream() string })
 	if !ok {
 		return "", ErrTokenScope

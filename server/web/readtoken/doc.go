@@ -1,5 +1,5 @@
 // Package readtoken signs and verifies read tokens: JSON Web Tokens with which an application lets
-// a browser read some streams until a deadline.
+// a browser read some streams or jobs until a deadline.
 //
 // Invariants:
 //
@@ -7,6 +7,7 @@
 //  2. Names and prefixes are compared byte for byte. No token permits all streams, because an
 //     empty prefix is more often a missing variable in the application than a decision.
 //  3. No error contains any part of a token or a key.
+//  4. A token for jobs permits no stream. Release 0.5.0 ignores its claim, and so rejects it.
 //
 // The package reads no clock. Imported by server/web/api, cmd/millrace and bench.
 package readtoken

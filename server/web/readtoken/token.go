@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -25,33 +24,11 @@ var ErrExpired = errors.New("the read token has expired: get a new one")
 
 var (
 	errMalformed = errors.New("the read token is malformed: it must be a JWT in which exp and nbf are numbers, " +
-		"and streams and stream_prefixes are arrays of strings")
+		"streams and stream_prefixes are arrays of strings, and stream_jobs is an array of objects with stream, group and id")
 	errAlgorithm  = errors.New("the read token uses an unsupported algorithm: sign it with HS256")
 	errSignature  = errors.New("the read token has an invalid signature: sign it with http-token-key")
 	errKeyRemoved = errors.New("the key that signed the read token was removed: get a new token")
 )
-
-// Scope is the streams that a token permits.
-type Scope struct {
-	Streams  []string `json:"streams,omitempty"`
-	Prefixes []string `json:"stream_prefixes,omitempty"`
-}
-
-// Permits reports whether a stream is in the scope.
-func (s *Scope) Permits(stream string) bool {
-	return slices.Contains(s.Streams, stream) ||
-		slices.ContainsFunc(s.Prefixes, func(prefix string) bool { return strings.HasPrefix(stream, prefix) })
-}
-
-func (s *Scope) check() error {
-	switch {
-	case len(s.Streams)+len(s.Prefixes) == 0:
-		return errors.New("the read token names no stream: set the claim streams or stream_prefixes")
-	case slices.Contains(s.Prefixes, ""):
-		return errors.New("the read token has an empty prefix, which would permit every stream: use a longer one")
-	}
-	return nil
-}
 
 // claims is the payload of a token. Other claims are ignored, whatever their type.
 type claims struct {
@@ -84,7 +61,7 @@ func Sign(key string, scope Scope, expires time.Time) (string, error) {
 	if err := scope.check(); err != nil {
 		return "", err
 	}
-	for _, name := range slices.Concat(scope.Streams, scope.Prefixes) {
+	for _, name := range scope.names() {
 		if !utf8.ValidString(name) { // JSON would replace the bytes, and so name another stream
 			return "", fmt.Errorf("a read token cannot contain %q, which is not UTF-8", name)
 		}
@@ -102,7 +79,7 @@ func Sign(key string, scope Scope, expires time.Time) (string, error) {
 
 func checkSize(token string) error {
 	if len(token) > MaxSize {
-		return fmt.Errorf("the read token has %d bytes, and the limit is %d: name fewer streams, or use a prefix", len(token), MaxSize)
+		return fmt.Errorf("the read token has %d bytes, and the limit is %d: name fewer streams or jobs, or use a prefix", len(token), MaxSize)
 	}
 	return nil
 }

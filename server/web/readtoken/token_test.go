@@ -59,6 +59,12 @@ func TestVerify(t *testing.T) {
 		{"no stream", with(`{"stream":["a"],"exp":1800000001}`), "names no stream"},
 		{"empty prefix", with(`{"stream_prefixes":["a",""],"exp":1800000001}`), "empty prefix"},
 		{"null prefix", with(`{"stream_prefixes":[null],"exp":1800000001}`), "empty prefix"},
+		{"a job", with(`{"stream_jobs":[{"stream":"a","group":"g","id":"1-0"}],"exp":1800000001}`), ""},
+		{"a job and a stream", with(`{"streams":["a"],"stream_jobs":[{"stream":"a","group":"g","id":"1-0"}],"exp":1800000001}`), "both"},
+		{"a job by name", with(`{"stream_jobs":[{"stream":"a","group":"g","name":"n"}],"exp":1800000001}`), "incomplete job"},
+		{"a job without a group", with(`{"stream_jobs":[{"stream":"a","id":"1-0"}],"exp":1800000001}`), "incomplete job"},
+		{"a job as text", with(`{"stream_jobs":["1-0"],"exp":1800000001}`), "array of objects"},
+		{"an application's own claim", with(`{"streams":["a"],"jobs":7,"exp":1800000001}`), ""},
 		{"too long", with(`{"streams":["` + strings.Repeat("a", 4000) + `"],"exp":1800000001}`), "the limit is 4096"},
 	} {
 		_, err := readtoken.Verify(row.token, readtoken.Keys{key}, now)
@@ -91,5 +97,13 @@ func TestGrantLastsUntilItsExpiryOrTheRemovalOfItsKey(t *testing.T) {
 	must.OK(t, grant.Check(readtoken.Keys{key}, now.Add(time.Second-1)))
 	if grant.Check(readtoken.Keys{key}, now.Add(time.Second)) == nil || grant.Check(readtoken.Keys{other}, now) == nil {
 		t.Error("the grant outlasts its expiry or its key")
+	}
+}
+
+func TestTokenForJobsHasNoClaimForStreams(t *testing.T) {
+	token, err := readtoken.Sign(key, readtoken.Scope{Jobs: []readtoken.Job{{Stream: "a", Group: "g", ID: "1-0"}}}, now)
+	must.OK(t, err)
+	if want := signed(key, hs256, `{"stream_jobs":[{"stream":"a","group":"g","id":"1-0"}],"exp":1800000000}`); token != want {
+		t.Errorf("token %s, want %s", token, want)
 	}
 }

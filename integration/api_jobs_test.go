@@ -1,0 +1,208 @@
+package integration
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	grpccodes "google.golang.org/grpc/codes"
+
+	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	routes "github.com/millrace-io/millrace/server/web/api"
+	"github.com/millrace-io/millrace/server/web/readtoken"
+)
+
+// addJobs creates the queue g of the stream s, with a history and the jobs 1-0 to n-0.
+func addJobs(t *testing.T, c *redis.Client, n int) {
+	t.Helper()
+	mustDo(t, c, "XGROUP", "CREATE", "s", "g", 0, "MKSTREAM")
+	mustDo(t, c, "XQ.SET", "s", "GROUP", "g", "ACKWAIT", 600_000, "DEADLETTER", 9, "{s}.dead", "HISTORY", 600_000)
+	for i := range n {
+		mustDo(t, c, "XADD", "s", i+1, "f", "v")
+	}
+}
+
+// followFirstJob follows the job 1-0 of addJobs, and consumes its current state.
+func followFirstJob(ctx context.Context, t *testing.T, jobs api.JobsClient) api.Jobs_FollowClient {
+	t.Helper()
+	follow := got(jobs.Follow(ctx, &api.JobRequest{Stream: "s", Group: "g", Id: "1-0"}))(t)
+	got(follow.Recv())(t)
+	return follow
+}
+
+func wantLastState(t *testing.T, follow api.Jobs_FollowClient, state string) {
+	t.Helper()
+	job := got(follow.Recv())(t)
+	if _, err := follow.Recv(); job.State != state || err != io.EOF {
+		t.Fatalf("got %v and %v, want %s and the end", job, err, state)
+	}
+}
+
+func firstJobToken(t *testing.T) string {
+	scope := readtoken.Scope{Jobs: []readtoken.Job{{Stream: "s", Group: "g", ID: "1-0"}}}
+	return got(readtoken.Sign(tokenKey, scope, time.Now().Add(time.Hour)))(t)
+}
+
+func TestAPIJobs(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	addJobs(t, p.client(), 4)
+	const get, ack, extend, release = "GET groups/g/jobs/", "POST groups/g/acknowledge", "POST groups/g/extend", "POST groups/g/release"
+	playAPI(t, p, "s", []apiStep{
+		{get + "1-0", "", 200, `{"id": "1-0", "state": "waiting", "attempts": 0}`},
+		{get + "9-0/follow", "", 200, `{"reason": "unknown"}`},
+		{get + "x/follow", "", 400, "Invalid stream ID"},
+		{"GET groups/plain/jobs/1-0/follow", "", 404, "NOGROUP"},
+		{"PUT groups/plain", "", 200, ""},
+		{"GET groups/plain/jobs/1-0", "", 400, "not a work queue"},
+		{"POST groups/g/read", `{"consumer": "ann"}`, 200, ""},
+		{ack, "", 400, "ids must"},
+		{release, `{"consumer": "ann"}`, 400, "ids must"},
+		{extend, `{"consumer": "ann", "ids": ["1-0"], "progress": {"rows": 5}}`, 200, `"lost": []`},
+		{extend, `{"consumer": "bob", "ids": ["1-0"], "progress": 1}`, 200, `"lost": ["1-0"]`},
+		{extend, `{"consumer": "ann", "ids": ["1-0", "2-0"], "progress": 1}`, 400, "exactly one ID"},
+		{extend, `{"consumer": "ann", "ids": ["1-0"], "progress": "` + strings.Repeat("x", 1025) + `"}`, 400, "limit is 1024"},
+		{ack, `{"ids": ["1-0"], "results": ["` + strings.Repeat("x", 65537) + `"]}`, 400, "limit is 65536"},
+		{ack, `{"ids": ["1-0", "2-0"], "results": ["r"]}`, 400, "one result for each ID"},
+		{get + "1-0", "", 200, `"state": "running", "attempts": 1, "consumer": "ann", "progress": "{\"rows\":5}"}`},
+		{extend, `{"consumer": "ann", "ids": ["1-0"], "progress": ""}`, 200, ""},
+		{get + "1-0", "", 200, `"progress": ""}`},
+		{ack, `{"ids": ["1-0", "2-0"], "results": [{"base64": "/w=="}, ""]}`, 200, `"acknowledged": 2`},
+		{"POST jobs/1-0/cancel", "", 200, `"cancelled": false`},
+		{get + "1-0", "", 200, `"result": {"base64": "/w=="}}`},
+		{get + "2-0", "", 200, `"result": ""}`},
+		{release, `{"consumer": "ann", "ids": ["3-0"], "fatal": true, "error": "a\n\nb"}`, 200, ""},
+		{get + "3-0/follow", "", 200, `"error": "a\n\nb", "dead_id": "`},
+		{"POST jobs/4-0/cancel", "", 200, `"cancelled": true`},
+		{extend, `{"consumer": "ann", "ids": ["4-0"]}`, 200, `"lost": ["4-0"]`},
+		{ack, `{"ids": ["4-0"], "results": ["late"]}`, 200, `"acknowledged": 0`},
+		{get + "4-0", "", 200, `"state": "cancelled"`},
+		{"PUT schedules/n", `{"every_ms": 3600000, "fields": {"f": "v"}}`, 200, ""},
+		{"GET groups/g/named-jobs/n", "", 200, `{"state": "scheduled", "attempts": 0, "due_ms": `},
+	})
+}
+
+func TestAPIConsumeReportsProgressAndResults(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	addJobs(t, p.client(), 2)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	conn := grpcTo(t, p.console())
+	worker := got(api.NewGroupsClient(conn).Consume(ctx))(t)
+	must.OK(t, worker.Send(&api.ConsumeRequest{Stream: "s", Group: "g"}))
+	got(worker.Recv())(t)
+	follow := followFirstJob(ctx, t, api.NewJobsClient(conn))
+	must.OK(t, worker.Send(&api.ConsumeRequest{Extend: []string{"1-0"}, Progress: []byte("\xfe")}))
+	if job := got(follow.Recv())(t); string(job.Progress) != "\xfe" {
+		t.Errorf("after the progress: %v", job)
+	}
+	must.OK(t, worker.Send(&api.ConsumeRequest{Acknowledge: []string{"1-0"}, Results: [][]byte{{0xff}}}))
+	if job := got(follow.Recv())(t); string(job.Result) != "\xff" || got(worker.Recv())(t).ResultsDropped {
+		t.Errorf("after the result: %v", job)
+	}
+}
+
+func TestTokenPermitsOnlyItsJobs(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir(), "--http-token-key", tokenKey, "--http-token-user", "browser")
+	c := p.client()
+	addJobs(t, c, 2)
+	mustDo(t, c, "ACL", "SETUSER", "browser", "on", "~*", "+@all")
+	printed := newShell(t, p.Addr).succeeds("MILLRACE_HTTP_TOKEN_KEY=" + tokenKey + " millrace token --stream s --group g --job 1-0")
+	token := strings.TrimSpace(printed)
+	get := func(path, token string) httpResponse {
+		return request(t, "GET", p.console()+"/v1/streams/"+path+"?token="+token, "")
+	}
+	for _, route := range routes.Routes {
+		if call := route.Service + "." + route.Call; call != "Jobs.Get" && call != "Jobs.Follow" && call != "Nodes.Health" {
+			pattern := strings.NewReplacer("{stream}", "s", "{group}", "g").Replace(route.Pattern)
+			method, path, _ := strings.Cut(regexp.MustCompile(`\{\w+\}`).ReplaceAllString(pattern, "1-0"), " ")
+			request(t, method, p.console()+path+"?token="+token, "").want(t, 403, "permits only")
+		}
+	}
+	for _, call := range []string{"", "/follow"} {
+		for _, other := range []string{"s/groups/g/jobs/2-0", "s/groups/h/jobs/1-0", "t/groups/g/jobs/1-0"} {
+			get(other+call, token).want(t, 403, "does not permit this job")
+		}
+		get("s/groups/g/jobs/1-0"+call, tokenFor(t, tokenKey, time.Hour)).want(t, 403, "permits only")
+	}
+	request(t, "GET", p.console()+"/job?key=s&group=g&id=1-0&token="+token, "").want(t, 403, "permits only")
+	jobs := api.NewJobsClient(grpcTo(t, p.console()))
+	_, err := jobs.Get(withToken(t, token), &api.JobRequest{Stream: "s", Group: "g", Id: "2-0"})
+	wantStatus(t, err, grpccodes.PermissionDenied, "does not permit this job")
+
+	follow := followFirstJob(withToken(t, token), t, jobs)
+	mustDo(t, c, "ACL", "SETUSER", "browser", "resetkeys")
+	mustDo(t, c, "XREADGROUP", "GROUP", "g", "ann", "STREAMS", "s", ">")
+	_, err = follow.Recv()
+	wantStatus(t, err, grpccodes.PermissionDenied, "")
+	get("s/groups/g/jobs/1-0", token).want(t, 403, "NOPERM")
+
+	mustDo(t, c, "ACL", "SETUSER", "browser", "%R~s", "-@all", "+@read")
+	mustDo(t, c, "XQ.NACK", "s", "g", "ann", "FATAL", "IDS", 1, "1-0", "ERROR", "secret")
+	get("s/groups/g/jobs/1-0", token).want(t, 200, `{"id": "1-0", "state": "dead"}`)
+}
+
+// A change that a token may not see causes no event.
+func TestTokenFollowsOnlyStateProgressAndResult(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir(), "--http-token-key", tokenKey)
+	c, address := p.client(), p.console()+"/v1/streams/s/groups/g/jobs/1-0/follow?token="+firstJobToken(t)
+	addJobs(t, c, 1)
+	response := got((&http.Client{Timeout: patience}).Get(address))(t)
+	defer response.Body.Close()
+	events := bufio.NewReader(response.Body)
+	for _, step := range []struct{ command, event string }{
+		{"PING", `"waiting"`},
+		{"XREADGROUP GROUP g ann STREAMS s >", `"running"`},
+		{"XQ.NACK s g ann FAIL IDS 1 1-0 DELAY 1 ERROR secret", `"retrying"`},
+		{"XREADGROUP GROUP g ann BLOCK 0 STREAMS s >", `"running"`},
+		{"XCLAIM s g bob 0 1-0", ""},
+		{"XQ.TOUCH s g bob IDS 1 1-0 PROGRESS half", `"running", "progress": "half"`},
+		{"XQ.ACK s g 1-0 all", `"done", "result": "all"`},
+	} {
+		mustDo(t, c, anyOf(strings.Fields(step.command))...)
+		if step.event == "" {
+			continue
+		}
+		event := got(events.ReadString('\n'))(t) + got(events.ReadString('\n'))(t)
+		if event != fmt.Sprintf("data: {\"id\": \"1-0\", \"state\": %s}\n\n", step.event) {
+			t.Fatalf("after %s: %q", step.command, event)
+		}
+	}
+	if rest := got(io.ReadAll(events))(t); string(rest) != "event: end\nid: end\ndata: {\"reason\": \"done\"}\n\n" {
+		t.Errorf("the last event is %q", rest)
+	}
+	request(t, "GET", address, "", "Last-Event-ID: end").want(t, 204, "")
+}
+
+func TestAPIFollowsAJobThroughAFailover(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
+	t.Parallel()
+	cluster := serveCluster(t, "--http-token-key", tokenKey)
+	addJobs(t, cluster.nodes[0].client(), 1)
+	leader := cluster.leaderOf("s")
+	var follows []api.Jobs_FollowClient
+	for i, node := range cluster.nodes {
+		if i != leader {
+			follows = append(follows, followFirstJob(withToken(t, firstJobToken(t)), t, api.NewJobsClient(grpcTo(t, node.console()))))
+		}
+	}
+	cluster.nodes[leader].kill()
+	cluster.start(leader)
+	cluster.awaitStable()
+	mustDo(t, cluster.nodes[leader].client(), "XQ.ABORT", "s", "1-0")
+	for _, follow := range follows {
+		wantLastState(t, follow, "cancelled")
+	}
+}

@@ -1,0 +1,109 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/server/xq"
+)
+
+const (
+	// maxJobWatches limits the dedicated connections of Jobs.Follow, which count toward maxclients.
+	// Anyone may hold a token, and one gRPC connection carries up to maxStreams calls.
+	maxJobWatches = 256
+	// jobPollEvery is how often a call without such a connection reads its job.
+	jobPollEvery = time.Second
+)
+
+func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServer[millracev1.Job]) error {
+	ctx := stream.Context()
+	if ctx.Value(lastEventKey{}) == endEventID {
+		return nil
+	}
+	watch := jobWatch{api: j.API, job: r}
+	defer watch.close()
+	var sent *millracev1.Job
+	for {
+		job, err := j.readJob(ctx, r)
+		if err != nil {
+			return err
+		}
+		if visible := visibleJob(ctx, job); !proto.Equal(visible, sent) {
+			if err := stream.Send(visible); err != nil || !job.Active() {
+				return err
+			}
+			sent = visible
+		}
+		if !watch.await(ctx, job.Revision) {
+			syncx.Sleep(ctx, jobPollEvery)
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+}
+
+// readJob retries while reads are unavailable.
+func (j *jobs) readJob(ctx context.Context, r *millracev1.JobRequest) (xq.Job, error) {
+	for {
+		job, err := j.xq(ctx).Job(r.Stream, r.Group, r.Id)
+		if err == nil {
+			return job, nil
+		}
+		if err := j.awaitRetry(ctx, err); err != nil {
+			return job, err
+		}
+	}
+}
+
+// jobWatch waits for changes of a job on a dedicated connection. It discards the replies, because a
+// token or a login may be revoked while a command blocks.
+type jobWatch struct {
+	api  *API
+	job  *millracev1.JobRequest
+	conn *redisconn.Conn // unless nil, it has an element in API.jobWatches
+}
+
+// await blocks until the job may have another revision. It returns false if it cannot wait.
+func (w *jobWatch) await(ctx context.Context, revision string) bool {
+	if w.conn == nil && !w.connect(ctx) {
+		return false
+	}
+	conn := w.conn
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // interrupts the command
+	_, err := xq.On(ctx, conn).AwaitJob(w.job.Stream, w.job.Group, w.job.Id, revision, maxWait)
+	if err != nil {
+		w.close()
+	}
+	return err == nil
+}
+
+func (w *jobWatch) connect(ctx context.Context) bool {
+	select {
+	case w.api.jobWatches <- struct{}{}:
+	default:
+		return false
+	}
+	client, err := w.api.currentClient(ctx)
+	if err == nil {
+		w.conn, err = w.api.pool.dial(ctx, client)
+	}
+	if err != nil {
+		<-w.api.jobWatches
+	}
+	return err == nil
+}
+
+func (w *jobWatch) close() {
+	if w.conn != nil {
+		_ = w.conn.Close() // it has only read
+		w.conn = nil
+		<-w.api.jobWatches
+	}
+}
