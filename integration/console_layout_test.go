@@ -59,6 +59,25 @@ func TestConsoleLayoutOfAStream(t *testing.T) {
 	}
 }
 
+func TestConsoleLayoutOfAJob(t *testing.T) {
+	trial(t)
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := p.client()
+	addJobs(t, c, 2)
+	mustDo(t, c, "XREADGROUP", "GROUP", "g", hostile, "STREAMS", "s", ">")
+	mustDo(t, c, "XQ.TOUCH", "s", "g", hostile, "IDS", 1, "1-0", "PROGRESS", `{"rows": 1200}`)
+	mustDo(t, c, "XQ.NACK", "s", "g", hostile, "FAIL", "IDS", 1, "1-0", "ERROR", hostile+strings.Repeat("x", 300))
+	job := at("/job", "s", "g") + "&id=1-0"
+	readable(t, p, "job", map[string]string{"page": job, "group": at("/group", "s", "g"), "entry": at("/entry", "s", "") + "&id=1-0"})
+	b := browse(t, p.console())
+	b.open(job)
+	b.press("Cancel job")
+	b.waitForText("for all consumer groups")
+	b.press("Cancel job")
+	b.waitForText("it will not be delivered")
+}
+
 // fillForLayout adds 100,000 streams, a stream with 10,000 pending entries and hostile names, and a dead letter. It returns the ID of
 // an entry with a long value.
 func fillForLayout(t *testing.T, c *redis.Client) string {

@@ -3,6 +3,7 @@
 package server
 
 import (
+	"net/url"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -28,4 +29,21 @@ func TestAPIListsSchedulesBelowTheLevelOfCron(t *testing.T) {
 	if len(list.Schedules) != 1 || list.Schedules[0].EveryMs != 3_600_000 {
 		t.Errorf("schedules %v", list)
 	}
+}
+
+func TestAPIExplainsJobsBelowTheirLevel(t *testing.T) {
+	t.Parallel()
+	p := upgradedFrom(t, 5, onHTTP("127.0.0.1:0"))
+	dial(t, p).expect(t, `XADD jobs 1 f v
+		XGROUP CREATE jobs g 0
+		XQ.SET jobs GROUP g ACKWAIT 600000
+		XREADGROUP GROUP g ann STREAMS jobs >`)
+	r := p.reader(t, "")
+	for _, call := range []string{
+		"jobs/1-0/cancel", "groups/g/acknowledge?ids=1-0&results=r", "groups/g/extend?consumer=ann&ids=1-0&progress=p",
+	} {
+		r.says(r.open("/v1/streams/jobs/"+call, url.Values{}), "cluster upgrade", true)
+	}
+	r.submits("/job/cancel?key=jobs", "id=1-0&yes=1", "cluster upgrade")
+	r.shows("/v1/streams/jobs/groups/g/jobs/1-0", `"state": "running"`)
 }

@@ -61,6 +61,8 @@ var actions = map[string]action{
 	"/group/pending": withSubject(handleChosen),
 	"/group/policy":  withSubject(setPolicy),
 
+	"/job/cancel": withSubject(cancelJob),
+
 	"/clients/end":      killClient,
 	"/channels/publish": publish,
 	"/key/deadline":     withSubject(changeDeadline),

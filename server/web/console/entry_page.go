@@ -24,6 +24,8 @@ type opened struct {
 	cause    cause // why the entry was dead-lettered
 }
 
+var errEntryID = loopback.Refuse(http.StatusBadRequest, "Invalid entry ID: expected two numbers, such as 1797935215140-0.")
+
 func loadEntry(r *request) (string, any, error) {
 	p, err := r.subject()
 	if err != nil {
@@ -31,7 +33,7 @@ func loadEntry(r *request) (string, any, error) {
 	}
 	page := &entryPage{subject: p.To(""), ID: r.URL.Query().Get("id")}
 	if !idPattern.MatchString(page.ID) {
-		return "", nil, loopback.Refuse(http.StatusBadRequest, "Invalid entry ID: expected two numbers, such as 1797935215140-0.")
+		return "", nil, errEntryID
 	}
 	found, err := r.do("XRANGE", p.Stream, page.ID, page.ID).Slice()
 	if err != nil {
@@ -48,7 +50,9 @@ func loadEntry(r *request) (string, any, error) {
 	if page.After, err = r.neighbour(p, "XRANGE", page.ID, "+"); err != nil {
 		return "", nil, err
 	}
-	if !page.Gone {
+	if page.Gone {
+		page.Stands = r.recordedStatuses(p, page.ID)
+	} else {
 		page.Stands, err = r.entryStatuses(p, page.ID)
 	}
 	return "Entry " + page.ID + " of " + p.Stream.Short(), page, err

@@ -24,6 +24,7 @@ type groupPage struct {
 	Members []overview.Consumer // consumers that have stopped reading first, then by number of pending entries
 	Awake   []display.Text      // consumers that entries can be assigned to, most recently seen first
 	Shown   []pending
+	Failed  bool   // an entry in Shown has an error
 	After   string // ID after which the next page of pending entries starts; "" on the last page
 	Of      display.Text
 	ByCount bool
@@ -59,6 +60,11 @@ func loadGroup(r *request) (string, any, error) {
 	page.list(g.Consumers)
 	if page.Shown, err = r.pendingShown(p, q.Get("after"), page.Of, page.ByCount); err != nil {
 		return "", nil, err
+	}
+	if g.IsQueue() {
+		if page.Failed, err = r.readJobs(p, page.Shown); err != nil {
+			return "", nil, err
+		}
 	}
 	if len(page.Shown) == maxShownPending && !page.ByCount {
 		page.After = page.Shown[maxShownPending-1].ID

@@ -36,6 +36,7 @@ var pages = map[string]*page{
 	"/entry":    {name: "entry", nav: "/streams", load: loadEntry},
 	"/groups":   {name: "groups", nav: "/groups", load: loadGroups},
 	"/group":    {name: "group", nav: "/groups", load: loadGroup},
+	"/job":      {name: "job", nav: "/groups", load: loadJob},
 	"/letters":  {name: "letters", nav: "/letters", load: loadDeadLetters},
 	"/clients":  {name: "clients", nav: "/clients", load: loadClients},
 	"/users":    {name: "users", nav: "/users", load: loadUsers},

@@ -17,6 +17,7 @@ type pending struct {
 	Consumer display.Text
 	Idle     time.Duration // time since delivery; negative if the entry was released
 	Count    int64         // delivery count
+	Job      job           // set by readJobs
 }
 
 // Released reports whether no consumer owns the entry.

@@ -8,7 +8,7 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// confirmDeletions asks for confirmation if an XQ.SET command deletes entries or a group.
+// confirmDeletions asks for confirmation if an XQ.SET command deletes entries, a group or records of jobs.
 func (r *request) confirmDeletions(database int, command []string) error {
 	if !r.may(redisconn.Args(command)...) {
 		return nil // the node rejects the command
@@ -16,7 +16,7 @@ func (r *request) confirmDeletions(database int, command []string) error {
 	words := display.Texts(command)
 	p := subjectOf(database, words[1], "")
 	if len(words) > 3 && words[2] == "GROUP" {
-		return r.confirmGroupIdle(p.To(words[3]), policyOf(words[4:]))
+		return r.confirmGroupPolicy(p.To(words[3]), policyOf(words[4:]))
 	}
 	s, err := r.completeStream(p)
 	if err != nil {
@@ -29,19 +29,21 @@ func (r *request) confirmDeletions(database int, command []string) error {
 	return r.confirm("Apply the new retention to "+p.Stream.String()+"? This deletes "+excess+".", "Apply and delete")
 }
 
-func (r *request) confirmGroupIdle(p subject, next policy) error {
-	if !next.has("GROUPIDLE") {
-		return nil
-	}
+func (r *request) confirmGroupPolicy(p subject, next policy) error {
 	g, err := r.group(p)
 	if err != nil {
 		return err
 	}
-	if old := policyOf(g.Settings); old.has("GROUPIDLE") && old.number("GROUPIDLE") <= next.number("GROUPIDLE") {
-		return nil
+	old := policyOf(g.Settings)
+	loss := old.historyLoss(next)
+	if !next.has("GROUPIDLE") || old.has("GROUPIDLE") && old.number("GROUPIDLE") <= next.number("GROUPIDLE") {
+		if loss == "" {
+			return nil
+		}
+		return r.confirm("Apply the new settings to "+p.Group.String()+"? "+loss, "Apply and delete")
 	}
 	text := "Delete consumer group " + p.Group.String() + " once it has been idle for " + next.short("GROUPIDLE", 0) + "?"
-	q := &question{text, "Apply", "The group now has " + display.Count(g.Pending, "pending entry", "pending entries") + ". The entries remain in the stream."}
+	q := &question{text, "Apply", "The group now has " + display.Count(g.Pending, "pending entry", "pending entries") + ". The entries remain in the stream. " + loss}
 	return q.ask(r)
 }
 

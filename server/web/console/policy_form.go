@@ -32,8 +32,10 @@ func (r *request) policyForm(q queue) *policyForm {
 		f.Wrong = "Invalid settings: " + err.Error()
 		return f
 	}
+	words = withoutZeroHistory(words)
 	f.Will = queue{q.subject, policyOf(words), &overview.Group{Shards: q.group.Shards}}
 	if !slices.Equal(words, q.group.Settings) {
+		words = append(words, q.historyResets(f.Will.policy)...)
 		if q.OnTopic() {
 			words = withPerShard(words)
 		}
@@ -84,7 +86,7 @@ func (f *policyForm) Inputs() []input {
 // settings converts the form's fields to XQ.SET options.
 func (f *policyForm) settings() ([]display.Text, error) {
 	if f.Get("wait") == "" {
-		return settingsIn(queueopts.Group.Where(func(o *queueopts.Option) bool { return !o.Basic() }), f.Values)
+		return settingsIn(queueopts.Group.Where(func(o *queueopts.Option) bool { return !o.Basic() && !o.Sticky }), f.Values)
 	}
 	if (f.Get("times") == "") != (f.Get("dead") == "") {
 		return nil, errors.New("set both the maximum deliveries and the dead-letter queue, or neither")

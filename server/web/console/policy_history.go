@@ -1,0 +1,45 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/display"
+)
+
+// withoutZeroHistory removes HISTORY 0 from settings, because a group reports it as no option.
+func withoutZeroHistory(settings []display.Text) []display.Text {
+	isZero := func(option []display.Text) bool { return slices.Equal(option, []display.Text{"HISTORY", "0"}) }
+	return slices.Concat(slices.DeleteFunc(policyOf(settings), isZero)...)
+}
+
+// historyResets returns the options that reset what p has and next lacks. XQ.SET would keep them if
+// they were only omitted.
+func (p policy) historyResets(next policy) (words []display.Text) {
+	if !next.has("ACKWAIT") {
+		return nil
+	}
+	if p.has("HISTORY") && !next.has("HISTORY") {
+		words = append(words, "HISTORY", "0")
+	}
+	if p.has("HISTORYBYTES") && !next.has("HISTORYBYTES") {
+		words = append(words, "HISTORYBYTES", display.Text(strconv.Itoa(groups.DefaultHistoryBytes)))
+	}
+	return words
+}
+
+// historyLoss describes the records that an XQ.SET with the options next deletes, or returns "".
+func (p policy) historyLoss(next policy) string {
+	switch {
+	case !p.has("HISTORY"):
+		return ""
+	case !next.has("ACKWAIT"), next.value("HISTORY", 0) == "0":
+		return "This deletes the states and results of all finished jobs."
+	case next.has("HISTORY") && next.number("HISTORY") < p.number("HISTORY"),
+		next.has("HISTORYBYTES") && next.number("HISTORYBYTES") < cmp.Or(p.number("HISTORYBYTES"), groups.DefaultHistoryBytes):
+		return "This deletes the states and results of finished jobs beyond the new limit."
+	}
+	return ""
+}
