@@ -56,7 +56,8 @@ type Machine struct {
 	standalone bool              // see SetStandalone
 	rules020   bool              // see UseRulesOf020
 	observer   keyspace.Observer // observes the state; may be nil
-	lazy       atomic.Bool       // expired keys are deleted only when a command looks them up
+	jobs       keyspace.JobObserver
+	lazy       atomic.Bool // expired keys are deleted only when a command looks them up
 
 	readers sync.Pool // *Call
 	scripts scripts
@@ -67,6 +68,7 @@ func NewMachine(table *Table, databases int, logger *slog.Logger) *Machine {
 	m := &Machine{table: table, databases: databases, logger: logger, level: feature.First, initialSlots: hashslot.All}
 	m.scripts.table, m.scripts.logger = table, logger
 	m.readers.New = func() any { return &Call{} }
+	m.jobs.Changed = m.jobsChanged
 	m.Adopt(keyspace.New(databases))
 	return m
 }
@@ -84,6 +86,7 @@ func (m *Machine) Adopt(state *keyspace.State) {
 	m.state = state
 	m.slots = m.Ownership().Range
 	state.Observe(m.observer)
+	state.ObserveJobs(&m.jobs)
 	state.Grow(m.databases) // the snapshot may have been taken with fewer databases
 	state.OnExpired(m.expired)
 	state.OnCreated(func(db int, name string) { m.keyEvent(EventNew, "new", db, name) })

@@ -127,6 +127,7 @@ func keepUp(c *Call, s *keyspace.StreamValue) {
 // deleteFromStream deletes an entry from a stream and from the sub-queues of its groups, so that their lag stays exact.
 func deleteFromStream(s *keyspace.StreamValue, id streams.ID) bool {
 	deleted := s.Delete(id)
+	s.JobsChanged(id, id)
 	if deleted && s.HasRules() {
 		for _, name := range s.RuleIndex().Sorting {
 			s.GroupForWrite([]byte(name)).Rules().Forget(id)

@@ -3,6 +3,7 @@ package commands
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/zeebo/xxh3"
 
@@ -13,20 +14,26 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XQ.JOB key group <id | NAME name>: the state of a job in a work queue.
+// XQ.JOB key group <id [BLOCK milliseconds [SINCE revision]] | NAME name>: the state of a job in a work queue.
 var xqJob = Parsed(Command{
-	Name: "xq.job", Syntax: "XQ.JOB key group <id | NAME name>",
+	Name: "xq.job", Syntax: "XQ.JOB key group <id [BLOCK milliseconds [SINCE revision]] | NAME name>",
 	Summary: "Returns the state of a job in a work queue, with its error, progress or result.",
 	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
-		"and `revision`. What does not apply is null. `NAME` selects a schedule or, with HISTORY, the latest job that it has added.",
+		"and `revision`. What does not apply is null. `NAME` selects a schedule or, with HISTORY, the latest job that it has added. " +
+		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
+		"(0 for none), and in MULTI and scripts, it returns the current state. See [Job status and results](../build/jobs.md).",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
 	Level: feature.JobRecords,
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "oneof", Args: []Argument{
 		{Name: "id", Type: "string"}, {Name: "name", Type: "string", Token: "NAME"},
-	}}},
-	Arity: -4, Flags: ReadOnly | Fast, Categories: CatRead | CatStream | CatFast,
-	Keys:  OneKey(1, "RO", "access"),
-	Class: Read,
+	}},
+		{Name: "milliseconds", Type: "integer", Token: "BLOCK", Optional: true}, {Name: "revision", Type: "string", Token: "SINCE", Optional: true},
+	},
+	Arity: -4, Flags: ReadOnly | Blocking, Categories: CatRead | CatStream | CatSlow | CatBlocking,
+	Keys:     OneKey(1, "RO", "access"),
+	Class:    Read,
+	MayBlock: blocksForJob,
+	Tips:     []string{"nondeterministic_output"},
 }, parseXQJob, runXQJob, nil)
 
 var errNotQueue = errors.New("ERR the group is not a work queue: set ACKWAIT with XQ.ALTER")
@@ -36,22 +43,35 @@ type jobQuery struct {
 	id     streams.ID
 	byName bool
 	name   []byte
+
+	block, hasSince bool
+	timeout         time.Duration
+	since           []byte
 }
 
 func parseXQJob(args [][]byte) (o jobQuery, err error) {
-	o.byName = EqualFold(args[3], "name")
+	o.byName, o.block = EqualFold(args[3], "name"), blocksForJob(args)
+	o.hasSince = o.block && len(args) == 8 && EqualFold(args[6], "since")
 	switch {
 	case o.byName && len(args) == 5:
 		o.name = args[4]
-	case o.byName || len(args) > 4:
-		err = ErrSyntax
-	default:
-		o.id, err = parseID(args[3])
+		return o, nil
+	case o.byName:
+		return o, fmt.Errorf("%w: NAME needs one name, and cannot block", ErrSyntax)
+	case o.hasSince:
+		o.since = args[7]
+	case len(args) != 4 && !(o.block && len(args) == 6):
+		return o, fmt.Errorf("%w: only BLOCK milliseconds [SINCE revision] can follow the ID", ErrSyntax)
+	}
+	o.id, err = parseID(args[3])
+	if err == nil && o.block {
+		o.timeout, err = ParseTimeout(args[5], maxTimeout)
 	}
 	return o, err
 }
 
 func runXQJob(c *Call, o jobQuery) error {
+	c.skipsExpired = c.skipsExpired || c.Woken // a waiter for a job cannot log the expiry
 	s, err := c.Stream(c.Args[1])
 	if err != nil {
 		return err
@@ -63,7 +83,14 @@ func runXQJob(c *Call, o jobQuery) error {
 	if !g.Policy().Queue() {
 		return errNotQueue
 	}
-	j := o.find(c, s, g)
+	j, cold := o.findUnlessCold(c, s, g)
+	if o.block && !c.InExec && (cold || o.waitsFor(g, &j)) {
+		o.wait(c, &j, cold)
+		return nil
+	}
+	if cold {
+		panic(wouldBlock{})
+	}
 	c.Out = wire.AppendMap(c.Out, c.Proto, jobFields+1)
 	c.Out = appendJobFields(c.Out, c.Proto, g, &j)
 	appendField(c, "revision")

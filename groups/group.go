@@ -26,6 +26,7 @@ type Group struct {
 	subs        *subqueues // nil without ORDERBY, FAIRBY and PRIORITYBY
 	rules       *Rules
 	records     *records // nil before the first one
+	observer    Observer
 	skip        *skipMarks
 	timeouts    *timeouts // nil before the first one
 	load        *loader   // nil once a restored group is complete
@@ -47,7 +48,7 @@ func (g *Group) Clone() *Group {
 	c.pel = g.pel.clone()
 	c.consumers = g.consumers.clone()
 	c.subs, c.rules = g.subs.clone(&c), g.rules.clone(&c)
-	c.records = g.records.clone()
+	c.records, c.observer = g.records.clone(), nil
 	c.skip = g.skip.clone()
 	if g.load != nil {
 		c.load = new(*g.load)
@@ -65,6 +66,7 @@ func (g *Group) LastID() streams.ID {
 
 // SetLastID moves the last-delivered ID forwards or backwards. All later entries count as undelivered. The PEL is unchanged.
 func (g *Group) SetLastID(id streams.ID) {
+	g.changed(streams.MinID, id)
 	g.last = id
 	if r := g.rules; r != nil && !r.ahead.empty() {
 		g.entriesRead = g.EntriesRead()
@@ -126,6 +128,7 @@ func (g *Group) put(p Pending, value uint64, how delivery) {
 	}
 	r := pendingRow(p, g.nextOrder)
 	g.nextOrder++
+	g.changed(p.ID, p.ID)
 	g.skip.put(r.timeKey())
 	g.noteDelivery(p)
 	old, replaced := g.pel.put(&r)
@@ -170,6 +173,7 @@ func (g *Group) removePending(id streams.ID) (Pending, bool) {
 	if !ok {
 		return Pending{}, false
 	}
+	g.changed(id, id)
 	g.countPending(ConsumerID(old[idOwner]), -1)
 	if g.rules != nil {
 		g.rules.forgetExpiry(id)

@@ -141,3 +141,15 @@ func (g *Group) finishedJob(id streams.ID, now int64) Job {
 	}
 	return j
 }
+
+// Observer learns for which IDs a change of the group may have changed the result of Job, unless the job was finished or unknown.
+type Observer interface{ JobsChanged(from, to streams.ID) }
+
+// Observe sets the group's observer, which may be nil. A clone has none.
+func (g *Group) Observe(o Observer) { g.observer = o }
+
+func (g *Group) changed(from, to streams.ID) {
+	if g.observer != nil {
+		g.observer.JobsChanged(from, to)
+	}
+}

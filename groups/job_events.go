@@ -14,6 +14,7 @@ func (g *Group) keepsDetails(id streams.ID) bool { return g.policy.Queue() && !g
 func (g *Group) setDetail(d detail) {
 	r := g.editRecords()
 	r.added += r.ofPending.set(d)
+	g.changed(d.id, d.id)
 }
 
 // RecordProgress sets the progress of a pending entry, until its next attempt.
@@ -93,6 +94,7 @@ func (g *Group) recordFinished(p Pending, state JobState, now int64, d detail) {
 func (g *Group) Abort(id streams.ID, now int64) {
 	p, _ := g.Get(id)
 	p.ID = id
+	g.changed(id, id)
 	g.recordFinished(p, JobCancelled, now, detail{id: id})
 	if p.Owner == NoOwner {
 		g.Ack(id)
@@ -135,6 +137,7 @@ func (g *Group) refundBatch(aborted Pending) {
 		r, _ := g.pel.byID.get(new(idKey(p.ID)))
 		r[idCount] = ordered(max(p.Count-1, 0))
 		g.pel.byID.insert(&r) // unlike Put, this keeps the order in which the entries time out
+		g.changed(p.ID, p.ID)
 	}
 }
 

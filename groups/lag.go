@@ -49,6 +49,7 @@ func (g *Group) Advance(s *streams.Stream, first, last streams.ID, n int) {
 	if n <= 0 {
 		return
 	}
+	g.changed(first, last)
 	g.advance(s, first, 1)
 	g.advance(s, last, int64(n-1))
 }

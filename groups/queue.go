@@ -109,6 +109,7 @@ func (g *Group) SetPolicy(p Policy) {
 		g.seen = 0
 	}
 	g.reconfigureRecords()
+	g.changed(streams.MinID, streams.MaxID)
 	if g.rules != nil || p.NeedsRules() {
 		g.EnableRules().reconfigure(was)
 	}

@@ -198,8 +198,9 @@ func (g *Group) reconfigureRecords() {
 	}
 }
 
-// dropOldest drops one record: of a finished job if there is one, and an error or a progress only after all names.
-func (r *records) dropOldest() {
+// dropOldestRecord drops one record: of a finished job if there is one, and an error or a progress only after all names.
+func (g *Group) dropOldestRecord() {
+	r := g.records
 	if oldest, ok := r.byTime.min(); ok {
 		r.dropFinished(oldest.id(1))
 		r.names.delete(oldest.id(1))
@@ -208,6 +209,7 @@ func (r *records) dropOldest() {
 	} else {
 		id, _ = r.ofPending.seek(streams.MinID)
 		r.ofPending.delete(id)
+		g.changed(id, id)
 	}
 }
 
@@ -224,7 +226,7 @@ func (g *Group) LimitRecords(shards int) {
 		return
 	}
 	for before := r.size() - r.added; r.size() > before && g.recordsExceedLimit(shards); {
-		r.dropOldest()
+		g.dropOldestRecord()
 	}
 	r.added = 0
 }
@@ -252,7 +254,7 @@ func (g *Group) ExpireRecords(now int64, shards, limit int) (dropped int) {
 		if at := g.NextRecordExpiry(shards); at == 0 || at > now {
 			break
 		}
-		g.records.dropOldest()
+		g.dropOldestRecord()
 	}
 	return dropped
 }

@@ -1,5 +1,7 @@
 package groups
 
+import "github.com/millrace-io/millrace/streams"
+
 // Shift adds ms, which may be negative, to every time in the group, after its clock was set. Idle times, leases, delays, pauses and
 // rate windows keep their durations, and pending entries their order. It visits every pending entry.
 func (g *Group) Shift(ms int64) {
@@ -8,6 +10,7 @@ func (g *Group) Shift(ms int64) {
 	g.ForgetGone()
 	g.since, g.seen = by.of(g.since), by.of(g.seen)
 	g.timeouts = nil
+	g.changed(streams.MinID, streams.MaxID)
 	for _, id := range g.consumerIDs() {
 		c := g.consumers.getMutable(id)
 		c.seen, c.active = by.of(c.seen), by.of(c.active)

@@ -332,6 +332,7 @@ func (st *Step) deliver(c candidate, to Reader) {
 		return
 	}
 	st.r.dequeue(c.ID)
+	st.g.changed(c.ID, c.ID)
 	if s := st.g.subs; s != nil {
 		s.served(c.value, st.Now)
 	}

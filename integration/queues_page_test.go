@@ -15,10 +15,15 @@ import (
 
 const queuesPage = "../docs/build/queues.md"
 
-// Every example command on the manual's work queue page runs, in order.
+// Every example command on the manual's work queue pages runs, in order.
 func TestExamplesOfWorkQueuesRun(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(queuesPage)
+	runQueueExamples(t, queuesPage)
+	runQueueExamples(t, "../docs/build/jobs.md")
+}
+
+func runQueueExamples(t *testing.T, path string) {
+	page, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/raftshim"
+	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // connect injects into each component the other components and the options that it uses.
@@ -102,6 +103,9 @@ func (w hostOfWaits) RUnlock() { w.state.mu.RUnlock() }
 
 func (w hostOfWaits) pollLocked(r *Request, out []byte) ([]byte, *blocking.Wait, ReadOutcome) {
 	now := w.state.now()
+	if w.state.torn && r.waiter.Job != nil {
+		return wire.AppendError(out, tornError), nil, ReadDone
+	}
 	if w.state.torn || w.state.misrouted(r) || r.logged() && !w.state.quiet(r, now) {
 		return out, nil, ReadExpired
 	}

@@ -18,11 +18,13 @@ type reader struct {
 	long     chan struct{} // a semaphore with one token for each running long read
 }
 
+const tornError = "LOADING Millrace is reloading its data because cold entries are unreadable"
+
 // read runs r as a read. piggybacked is true if r runs between the writes of a log entry; a key past its deadline then counts as
 // missing.
 func (re *reader) read(r *Request, now int64, piggybacked bool, notes *notifier) ReadOutcome {
 	if re.state.torn {
-		r.To.Fill(NotRun, wire.AppendError(nil, "LOADING Millrace is reloading its data because cold entries are unreadable"))
+		r.To.Fill(NotRun, wire.AppendError(nil, tornError))
 		return ReadDone
 	}
 	if re.state.misrouted(r) {

@@ -24,6 +24,7 @@ import (
 // Lock order: polling, the state's lock (waitsHost.RLock), mu, the lock of a Turn.
 type waits struct {
 	host waitsHost
+	long chan struct{} // a semaphore for the reads on views in waits_job.go
 
 	// polling is held while waiters are polled, because a poll writes to the waiter's request.
 	polling sync.Mutex
@@ -58,7 +59,7 @@ type waitsHost interface {
 	// pollLocked runs a request as a read. ReadExpired means that the request would change something and must be logged. The caller
 	// holds the lock.
 	pollLocked(r *Request, out []byte) ([]byte, *blocking.Wait, ReadOutcome)
-	// pollLong returns the reply to a request for which pollLocked returned ReadLong, or nil if the request has become misrouted.
+	// pollLong returns the reply to a request for which pollLocked returned ReadLong, or nil if the request has become misrouted or blocks.
 	pollLong(r *Request) []byte
 	// logWoken submits the retries of blocked requests to be written to the log.
 	logWoken(reqs []*Request)
@@ -92,10 +93,13 @@ type waiter struct {
 	ended   ending      // why the wait has ended, if it ended while the waiter's retry was in flight
 	done    func(unblocked bool)
 	idleIn  uint64 // the last waits.pass in which a poll found nothing; guarded by waits.polling
+
+	unverified bool // waits.verify has yet to begin
 }
 
 func (w *waits) init(host waitsHost) {
 	w.host, w.all, w.pass = host, make(map[*waiter]struct{}), 1
+	w.long = make(chan struct{}, maxLongReads)
 	w.registry, w.proposed, w.poke = blocking.NewRegistry(), make(map[queueKey][]*waiter), syncx.NewSignal()
 }
 
@@ -142,6 +146,7 @@ func (w *waits) add(r *Request, want *blocking.Wait) {
 	w.registry.Add(&wt.Waiter)
 	w.all[wt] = struct{}{}
 	w.waiting.Add(1)
+	w.verifyLater(wt, want)
 	w.rearm()
 	if want.Timeout > 0 {
 		w.timed++
@@ -160,7 +165,8 @@ func (w *waits) add(r *Request, want *blocking.Wait) {
 func (w *waits) everyKey() []blocking.Signal {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return blocking.Signals(w.registry.AppendKeys(nil), blocking.Scope{})
+	keys := w.registry.AppendKeys(nil)
+	return append(blocking.Signals(keys, blocking.Scope{}), blocking.Signals(keys, blocking.ForJobs(blocking.AllJobs()))...)
 }
 
 // reserveFor selects the blocked requests that the data described by wake may serve. It marks them as in flight, and returns their
@@ -281,6 +287,16 @@ func (w *waits) remove(wt *waiter) *Request {
 	r := wt.request
 	r.waiter, wt.request = nil, nil
 	return r
+}
+
+// take removes a waiter and returns its request, or nil if the wait has ended or a retry is in flight.
+func (w *waits) take(wt *waiter) *Request {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if wt.request == nil || wt.Reserved() {
+		return nil
+	}
+	return w.remove(wt)
 }
 
 // reserve marks a waiter whose request must be logged as in flight, if it is still queued. parked is true if the waiter was suspended

@@ -48,7 +48,12 @@ func (w *waits) endWait(wt *waiter, why ending, done func(bool)) {
 		return
 	}
 	r := w.remove(wt)
+	reports := wt.Job != nil && why != endError && !r.Abandoned()
 	w.mu.Unlock()
+	if reports {
+		go w.finishJob(wt, r)
+		return
+	}
 	wt.finish(r)
 	w.host.flush()
 }

@@ -18,6 +18,10 @@ func (w *waits) serveReady(keys []blocking.Signal) {
 	defer w.polling.Unlock()
 	w.pass++
 	for _, k := range keys {
+		if k.Jobs() != nil {
+			w.serveJobs(k)
+			continue
+		}
 		if k.IsAddressed() {
 			w.serveGroups(k)
 			continue
@@ -123,6 +127,9 @@ func (w *waits) poll(wt *waiter) pollResult {
 	reply, wait, outcome := w.read(wt, *buf)
 	defer func() { buffers.put(buf, reply) }()
 	switch {
+	case outcome == ReadExpired && wt.Job != nil:
+		w.reroute(wt)
+		return answered
 	case outcome == ReadExpired:
 		return mustLog
 	case wait != nil:
@@ -135,17 +142,19 @@ func (w *waits) poll(wt *waiter) pollResult {
 		}
 		reply = long
 	}
+	return w.answer(wt, reply)
+}
+
+// answer ends a wait with the reply of a read.
+func (w *waits) answer(wt *waiter, reply []byte) pollResult {
 	if no := wt.refused(); no != nil {
-		reply = append(reply[:0], no...)
+		reply = no
 	}
-	w.mu.Lock()
-	if wt.request == nil || wt.Reserved() {
+	r := w.take(wt)
+	if r == nil {
 		// The wait has ended, or the proposer has just put the request into the next entry, which determines its outcome.
-		w.mu.Unlock()
 		return nothing
 	}
-	r := w.remove(wt)
-	w.mu.Unlock()
 	r.To.Fill(Ran, reply)
 	return answered
 }
@@ -230,6 +239,7 @@ func (w *waits) polled(wt *waiter, want *blocking.Wait) {
 	if wt.request != nil && !wt.Reserved() {
 		// A waiter whose retry is in flight by now is skipped: applying the retry sets its next poll time.
 		w.revise(wt, want)
+		w.verifyLater(wt, want)
 		w.registry.SetNextPoll(&wt.Waiter, want.PollAt)
 		w.rearm()
 	}

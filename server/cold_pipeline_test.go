@@ -102,3 +102,19 @@ func pauseBeforeHeldWrite(t *testing.T) (c, admin *client) {
 	wantReply(t, admin.must(t, "EXISTS a b"), "0")
 	return c, admin
 }
+
+func TestWaitForAColdJobBlocksNoWrite(t *testing.T) {
+	for line, want := range map[string]string{"7-1 BLOCK 0": "cancelled", "7-2 BLOCK 0": "unknown", "8-1 BLOCK 1": "waiting", "8-1 BLOCK 0 SINCE old": "waiting"} {
+		t.Run(line, func(t *testing.T) {
+			n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand = config.DebugYes })
+			n.shows(t, "XGROUP CREATE s g 0 MKSTREAM", "OK")
+			n.shows(t, "XQ.SET s GROUP g ACKWAIT 600000 HISTORY 600000", "OK")
+			release := n.hangUntilReleased(t)
+			c := n.sendIntoHang(t, "XQ.JOB s g "+line)
+			n.shows(t, "SET {s}other v", "OK")
+			release()
+			n.shows(t, "XQ.ABORT s 7-1", "1")
+			wantReply(t, next(t, c).([]any)[3], want)
+		})
+	}
+}

@@ -1,6 +1,6 @@
 // Package blocking keeps a FIFO queue of blocked commands for each key.
 //
-// A waiter is a command that found nothing to return and blocks: XREAD or XREADGROUP with BLOCK, or a command that pops elements, such
+// A waiter is a command that found nothing to return and blocks: XREAD, XREADGROUP or XQ.JOB with BLOCK, or a command that pops elements, such
 // as BLPOP. The registry keeps the order of the waiters, and the times at which waiters with CLAIM should poll the pending entries
 // again. It has no access to a clock, connections or the keyspace. It is not safe for concurrent use; its partition holds a lock.
 //
@@ -14,5 +14,5 @@
 //     schedule contains exactly the classes that have a poll time, a queued member, and no member that is currently polling. A class
 //     without members uses no memory.
 //
-// Imported by replication and commands; imports only trees.
+// Imported by replication and commands; imports only trees and streams.
 package blocking

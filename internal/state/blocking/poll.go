@@ -15,7 +15,7 @@ type classKey struct {
 	member  string
 	minIdle int64
 
-	addressed, exclusive, unfinished bool
+	addressed, exclusive, unfinished, job bool
 }
 
 // class is a set of waiters that wait for the same pending entries: those with the same keys, group and idle time. When an entry may
@@ -164,7 +164,7 @@ func pollsBefore(a, b *class) bool {
 }
 
 func (w *Waiter) classKey() classKey {
-	q := classKey{first: w.Keys[0], group: w.Group, member: w.Member, minIdle: w.MinIdle}
+	q := classKey{first: w.Keys[0], group: w.Group, member: w.Member, minIdle: w.MinIdle, job: w.Job != nil}
 	q.addressed, q.exclusive, q.unfinished = w.Addressed, w.Exclusive, w.Unfinished
 	if len(w.Keys) == 1 {
 		return q

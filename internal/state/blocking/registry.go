@@ -54,6 +54,8 @@ type Wait struct {
 	Exclusive bool
 	// Unfinished marks a command without BLOCK that must run again, because its work takes several log entries.
 	Unfinished bool
+	// Job is set for a command that waits for the state of a job. It has one key.
+	Job *JobWait
 	// Args is the command to run again, when it differs from the received one: IDs like '$' are resolved when the wait
 	// begins.
 	Args [][]byte
@@ -93,6 +95,7 @@ type keyQueues struct {
 	shared            queue
 	groups, addressed groupQueues // without and with Wait.Addressed
 	pops              []kindQueue
+	jobs              *trees.Tree[jobItem] // nil if empty
 }
 
 type kindQueue struct {
@@ -101,7 +104,7 @@ type kindQueue struct {
 }
 
 func (q *keyQueues) empty() bool {
-	return q.shared.empty() && len(q.groups)+len(q.addressed) == 0 && len(q.pops) == 0
+	return q.shared.empty() && len(q.groups)+len(q.addressed) == 0 && len(q.pops) == 0 && q.jobs == nil
 }
 
 type groupQueues map[Address]*groupQueue
@@ -304,6 +307,9 @@ func (q *keyQueues) enqueue(w *Waiter) {
 	case w.Kind != Streams:
 		q.enqueuePop(w)
 		return
+	case w.Job != nil:
+		q.enqueueJob(w)
+		return
 	case w.Shared:
 		q.shared.add(w)
 		return
@@ -327,6 +333,9 @@ func (q *keyQueues) dequeue(w *Waiter) {
 	switch {
 	case w.Kind != Streams:
 		q.dequeuePop(w)
+		return
+	case w.Job != nil:
+		q.dequeueJob(w)
 		return
 	case w.Shared:
 		q.shared.remove(w)

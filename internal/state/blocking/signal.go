@@ -8,10 +8,11 @@ type Address struct {
 	Consumer  string
 }
 
-// Scope selects among the waiters of a key. The zero value selects all.
+// Scope selects among the waiters of a key. The zero value selects all but those with a JobWait.
 type Scope struct {
 	reach reach
 	to    Address
+	jobs  *Jobs
 }
 
 type reach uint8
@@ -26,7 +27,7 @@ const (
 func Unaddressed() Scope { return Scope{reach: unaddressed} }
 
 // AddressedTo selects the waiters with Wait.Addressed in one queue.
-func AddressedTo(a Address) Scope { return Scope{addressed, a} }
+func AddressedTo(a Address) Scope { return Scope{reach: addressed, to: a} }
 
 // IsAddressed reports whether the scope is limited to one queue.
 func (s Scope) IsAddressed() bool { return s.reach == addressed }

@@ -3,6 +3,7 @@ package keyspace
 import (
 	"github.com/millrace-io/millrace/internal/state/collections"
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // GetForWrite looks up a key for the command being applied. If the key is past its deadline, GetForWrite deletes it, calls the
@@ -128,6 +129,7 @@ func (d *DB) unlink(k *Key) {
 		d.countStream(k.Name(), idle.size(), streamSize{})
 	}
 	if s := k.active(); s != nil {
+		d.jobsChanged(s.name, streams.MinID, streams.MaxID)
 		s.cancelMaintenance()
 		s.indexRole(d, -1)
 		d.account(-s.bytes - s.groupBytes)

@@ -70,19 +70,23 @@ type change struct {
 	bytes  int64      // memory of the collection when it was last measured
 	// firstField is the field deadline under which a hash is stored in the deadline tree, or 0 if there is none.
 	firstField int64
+	firstID    streams.ID // of the stream, before the command
 }
 
 func (st *State) noteStream(s *StreamValue) {
 	if !s.noted {
 		s.noted = true
 		s.invalidateIndex()
-		st.changes = append(st.changes, change{stream: s})
+		st.changes = append(st.changes, change{stream: s, firstID: s.FirstID()})
 	}
 }
 
 func (st *State) noteGroup(s *StreamValue, g *heldGroup) {
 	if !g.noted {
 		g.noted = true
+		if st.reportsJobs() {
+			g.group.Observe(s)
+		}
 		st.changes = append(st.changes, change{stream: s, group: g})
 	}
 }
@@ -120,6 +124,7 @@ func (st *State) flushChanges() {
 			c.stream.Watch(nil, streams.PackEntries)
 			if !c.stream.removed {
 				c.stream.recount(c.stream.size)
+				c.stream.reportTrimmed(c.firstID)
 			}
 			if c.stream.mayIdle() {
 				st.cold = append(st.cold, c.stream)
@@ -128,6 +133,7 @@ func (st *State) flushChanges() {
 			c.group.bytes += delta
 			c.stream.groupBytes += delta
 			c.group.noted = false
+			c.group.group.Observe(nil)
 		}
 	}
 	clear(st.changes)

@@ -41,7 +41,8 @@ type State struct {
 	next                      int64 // earliest deadline of all; 0 if none
 	onExpired                 func(db int, name string, what Expiry, fields int)
 	onCreated                 func(db int, name string)
-	observer                  Observer // may be nil
+	jobs                      *JobObserver // may be nil
+	observer                  Observer     // may be nil
 }
 
 // MaxDatabases bounds the number of databases.

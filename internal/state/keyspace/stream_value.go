@@ -167,6 +167,7 @@ func (s *StreamValue) DropGroup(name []byte) bool {
 		return false
 	}
 	g := s.groups[i]
+	s.JobsChanged(streams.MinID, streams.MaxID)
 	s.db.account(-g.bytes)
 	s.groupBytes -= g.bytes
 	if g.epoch == s.epoch {
