@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -80,4 +81,44 @@ func TestTopicReportsTheShortestHistoryOfItsShards(t *testing.T) {
 		finished := c.must(t, fill("XQ.JOB t g #1")).([]any)[11]
 		c.expect(t, fmt.Sprint("XQ.INFO t => history-jobs 2 history-bytes 64 history-since ", finished))
 	})
+}
+
+// After a restart, the router has not cached the topic, so it sends the command in another way.
+func TestTopicWaitsForAJob(t *testing.T) {
+	t.Parallel()
+	for _, row := range [][2]string{
+		{"XQ.ACK t g #1 saved", "done .*result saved"},
+		{"XQ.ABORT t #1", "cancelled"},
+		{"CLIENT UNBLOCK WAITER => 1", "running"},
+		{"CLIENT UNBLOCK WAITER ERROR => 1", "UNBLOCKED"},
+		{"XGROUP DESTROY t g", "NOGROUP .*'t'"},
+		{"DEL t", "NOGROUP .*'t'"},
+		{"disconnect", ""},
+	} {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprint(row[0], ", restarts ", restarts), func(t *testing.T) {
+				disk := newDisk()
+				p := start(t, disk, inPartitions(2))
+				c := dial(t, p)
+				c.expect(t, "XQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
+				fill := runningJobs(t, c, "t")
+				c.expect(t, fill("XQ.JOB t g #1 BLOCK 1 => running\nMULTI\nXQ.JOB t g #1 BLOCK 0\nEXEC => running"))
+				if restarts {
+					must.OK(t, p.stop(t))
+					p = start(t, disk, inPartitions(2))
+				}
+				waiter := dial(t, p)
+				id := fmt.Sprint(waiter.must(t, "CLIENT ID"))
+				must.OK(t, waiter.send(fill("XQ.JOB t g #1 BLOCK 0")))
+				p.blocked(t, 1)
+				if row[0] == "disconnect" {
+					waiter.Close()
+				} else {
+					dial(t, p).expect(t, strings.Replace(fill(row[0]), "WAITER", id, 1))
+					waiter.expectNext(t, row[1])
+				}
+				p.blocked(t, 0)
+			})
+		}
+	}
 }
