@@ -15,9 +15,9 @@ func TestUserPresetsDoTheirJobs(t *testing.T) {
 		{"write", `MULTI; XADD KEY 1 f v; XADD KEY 2 f v; EXEC; XGROUP CREATE KEY g 0;
 			XQ.SET KEY GROUP g ACKWAIT 60000 DEADLETTER 1 {KEY}.dead`, "XADD {carts}.dead * f v; FLUSHALL"},
 		{"work", `XGROUP CREATE KEY other 0; XREADGROUP GROUP g c STREAMS KEY >; XQ.TOUCH KEY g c IDS 1 1-0; XQ.INFO KEY g; XQ.LAYOUT KEY;
-			MULTI; XQ.NACK KEY g c FAIL IDS 1 1-0; XNACK KEY g SILENT IDS 1 2-0; XACK KEY g 2-0; EXEC; XGROUP DELCONSUMER KEY g c`,
-			"XADD KEY * f v; XTRIM KEY MAXLEN 0; XQ.SET KEY MAXLEN 1; XGROUP DESTROY KEY g"},
-		{"look", "XRANGE KEY - +; XQ.INFO KEY g", "XACK KEY g 1-0"},
+			MULTI; XQ.NACK KEY g c FAIL IDS 1 1-0; XNACK KEY g SILENT IDS 1 2-0; XACK KEY g 2-0; XQ.ACK KEY g 2-0 r; EXEC; XGROUP DELCONSUMER KEY g c`,
+			"XADD KEY * f v; XTRIM KEY MAXLEN 0; XQ.SET KEY MAXLEN 1; XGROUP DESTROY KEY g; XQ.ABORT KEY 2-0"},
+		{"look", "XRANGE KEY - +; XQ.INFO KEY g; XQ.JOB KEY g 1-0", "XACK KEY g 1-0"},
 	} {
 		form := "/users?keys=orders:*&user=" + row.preset + "&may=" + row.preset
 		admin.do(t, submatches(console.source(form, nil), `name="command" value="([^"]+)"`)[0]+" >x")

@@ -12,7 +12,7 @@ type role struct{ ID, Says, Rules string }
 // roles lists the roles that the form offers. The page also uses them to describe users.
 var roles = []role{
 	{"write", "read and write streams", "-@all +@stream +@transaction +@connection -@dangerous"},
-	{"work", "consume streams (read and acknowledge)", "-@all +@stream -@write +xreadgroup +xack +xnack +xclaim +xautoclaim +xq.nack +xq.touch " +
+	{"work", "consume streams (read and acknowledge)", "-@all +@stream -@write +xreadgroup +xack +xnack +xclaim +xautoclaim +xq.ack +xq.nack +xq.touch " +
 		"+xgroup|create +xgroup|createconsumer +xgroup|delconsumer +@transaction +@connection -@dangerous"},
 	{"look", "read-only", "-@all +@read +@connection -@dangerous +info +pubsub +millrace|history +millrace|overview +millrace|streams"},
 	{"all", "full access, including users and nodes", "+@all"},
