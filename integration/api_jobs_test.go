@@ -15,8 +15,10 @@ import (
 	grpccodes "google.golang.org/grpc/codes"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	routes "github.com/millrace-io/millrace/server/web/api"
 	"github.com/millrace-io/millrace/server/web/readtoken"
 )
@@ -109,6 +111,41 @@ func TestAPIConsumeReportsProgressAndResults(t *testing.T) {
 	must.OK(t, worker.Send(&api.ConsumeRequest{Acknowledge: []string{"1-0"}, Results: [][]byte{{0xff}}}))
 	if job := got(follow.Recv())(t); string(job.Result) != "\xff" || got(worker.Recv())(t).ResultsDropped {
 		t.Errorf("after the result: %v", job)
+	}
+
+	c := p.client()
+	mustDo(t, c, "CONFIG", "SET", "maxmemory", "1mb")
+	waittest.Until(t, "memory is full", func() bool { return errcode.Is(c.Set(ctx, "k", "v", 0).Err(), errcode.OOM) })
+	large := strings.Repeat("x", 1025)
+	playAPI(t, p, "s", []apiStep{{"POST groups/g/acknowledge?ids=2-0&results=" + large, "", 429, "OOM"}})
+	must.OK(t, worker.Send(&api.ConsumeRequest{Acknowledge: []string{"2-0"}, Results: [][]byte{[]byte(large)}}))
+	if response := got(worker.Recv())(t); !response.ResultsDropped {
+		t.Errorf("without memory: %v", response)
+	}
+	playAPI(t, p, "s", []apiStep{{"GET groups/g/jobs/2-0", "", 200, `"done"`}})
+}
+
+func TestAPIFollowsJobsOnBoundedConnections(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c, jobs := p.client(), api.NewJobsClient(grpcTo(t, p.console()))
+	addJobs(t, c, 1)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	abandoned, abandon := context.WithCancel(ctx)
+	followFirstJob(abandoned, t, jobs)
+	p.blocked(c, 1)
+	abandon()
+	p.blocked(c, 0)
+
+	follows := make([]api.Jobs_FollowClient, 260)
+	for i := range follows {
+		follows[i] = followFirstJob(ctx, t, jobs)
+	}
+	p.blocked(c, 256)
+	got(jobs.Cancel(ctx, &api.CancelJobRequest{Stream: "s", Id: "1-0"}))(t)
+	for _, follow := range follows {
+		wantLastState(t, follow, "cancelled")
 	}
 }
 

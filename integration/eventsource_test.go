@@ -129,3 +129,25 @@ func TestWebPageFollowsWithALogin(t *testing.T) {
 		t.Errorf("the browser has asked %d times for a login", n)
 	}
 }
+
+// The page does not close its EventSource: the node must stop it.
+func TestEventSourceFollowsAJobOfATopic(t *testing.T) {
+	trial(t)
+	t.Parallel()
+	p := serve(t, t.TempDir(), "--http-token-key", tokenKey, "--partitions", "2")
+	c, b := p.client(), browse(t, p.console())
+	mustDo(t, c, "XQ.TOPIC", "s", "SHARDS", 4)
+	addJobs(t, c, 0)
+	id := mustDo(t, c, "XADD", "s", "*", "f", "v").(string)
+	token := newShell(t, p.Addr).succeeds("MILLRACE_HTTP_TOKEN_KEY=" + tokenKey + " millrace token --stream s --group g --job " + id)
+	b.open("/login")
+	ask[bool](b, `const job = new EventSource("/v1/streams/s/groups/g/jobs/`+id+`/follow?token=`+strings.TrimSpace(token)+`")
+		job.onmessage = (event) => document.body.append(event.data)
+		job.onerror = () => job.readyState === EventSource.CLOSED && document.body.append("stopped")
+		true`)
+	b.waitForText("waiting")
+	p.blocked(c, 1)
+	mustDo(t, c, "XREADGROUP", "GROUP", "g", "ann", "STREAMS", "s", ">")
+	mustDo(t, c, "XQ.ACK", "s", "g", id, "saved")
+	b.waitForText(`"done", "result": "saved"}stopped`)
+}

@@ -98,6 +98,7 @@ func TestConsoleChangesATopic(t *testing.T) {
 	c.must(t, fmt.Sprint("XNACK t g FATAL IDS 1 ", failed))
 	waittest.Until(t, "the overview lists the dead letter", func() bool { return strings.Contains(r.open("/", nil), "has 1 dead letter") })
 	r.shows("/letters", "key=dead")
+	r.shows(fmt.Sprint("/job?key=t&group=g&id=", failed), ">Dead-lettered<")
 	r.submits("/letters/back?key=dead", "all=all", "Redrove 1 dead letter.")
 	r.submits("/group/pause?key=t&group=g", "", "Paused consumer group g.")
 	r.shows("/group?key=t&group=g", "Delivery is paused")
