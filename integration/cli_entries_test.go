@@ -151,6 +151,21 @@ func TestConsumeKeepsALongJobUntilItIsLost(t *testing.T) {
 	})
 }
 
+func TestConsumeStopsACancelledJob(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for a heartbeat")
+	onEachKind(t, "topic", func(sh *shell) {
+		slow, next := sh.do("XADD s * k 1 is slow"), sh.do("XADD s * k 1")
+		worker := sh.start("millrace consume s -g g -n 2 --ack-wait 10m --order-by k --history 1h --exec sh -- -c '! grep slow || sleep 1000'")
+		worker.awaits("slow")
+		sh.succeeds("millrace job find s k=1", "running", "waiting")
+		waiter := sh.start("millrace job wait s " + slow)
+		sh.succeeds("millrace job cancel s " + slow)
+		waiter.exits(4, "cancelled")
+		sh.succeeds("millrace job wait s --timeout 1m "+next, "done")
+		worker.exits(0, "it was canceled")
+	})
+}
+
 func TestConsumeEndsIfItsOutputIsClosedOrBlocked(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "starts the program for each step")
 	onEachKind(t, "stream", func(sh *shell) {

@@ -28,6 +28,9 @@ func TestCLIOutlastsTheLeader(t *testing.T) {
 	sh.do("XQ.TOPIC topic SHARDS 4 KEY k")
 	sh.do("XGROUP CREATE jobs g 0 MKSTREAM")
 	sh.do("XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 1 {jobs}.dead")
+	sh.do("XQ.ALTER jobs GROUP g HISTORY 600000")
+	waiter := sh.start("millrace job wait jobs " + sh.do("XADD jobs * f v"))
+	waittest.Until(t, "job wait blocks", func() bool { return strings.Contains(sh.do("INFO clients"), "blocked_clients:1") })
 	const count = 3000
 	var producers, readers, benches []*background
 	for name, flags := range map[string]string{"stream": "", "topic": " --shards 4"} {
@@ -55,6 +58,8 @@ func TestCLIOutlastsTheLeader(t *testing.T) {
 	for _, admin := range admins {
 		admin.exits(0)
 	}
+	sh.succeeds("millrace consume jobs -g g --ack-wait 10m -n 1 --addr " + follower[1])
+	waiter.exits(0, "is unavailable", "done")
 	for _, producer := range producers {
 		fmt.Fprint(producer.input, numbered(count/2, count))
 		producer.input.Close()

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -9,6 +11,8 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	"github.com/millrace-io/millrace/streams"
 )
+
+const deadLetterFilterUsage = "only dead letters that match `field=pattern`, such as dead-reason=fatal; can be repeated"
 
 func newDLQ() *cobra.Command {
 	return parentCommand("dlq", "List and redrive dead letters",
@@ -19,9 +23,14 @@ func newDLQList() *cobra.Command {
 	c := newClientCommand("list stream", "List the dead letters of a work queue",
 		"  millrace dlq list jobs\n  millrace dlq list '{jobs}.dead'")
 	group := c.own.Flags.StringP("group", "g", "", "`name` of the group (default: all)")
+	filters := c.own.Flags.StringArray("filter", nil, deadLetterFilterUsage)
 	limit := c.addLimit()
 	return c.prints(admin.DeadLetters{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		return a.ListDeadLetters(ctx, args[0], *group, *limit)
+		only, err := parseFilter(*filters)
+		if err != nil {
+			return nil, err
+		}
+		return a.ListDeadLetters(ctx, args[0], *group, only, *limit)
 	})
 }
 
@@ -29,9 +38,14 @@ func newDLQRedrive() *cobra.Command {
 	c := newClientCommand("redrive stream [id ...]", "Return all or some dead letters to their group",
 		"  millrace dlq redrive jobs --group crew")
 	group := c.own.Flags.StringP("group", "g", "", "`name` of the group")
+	filters := c.own.Flags.StringArray("filter", nil, deadLetterFilterUsage)
 	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		if err := c.require("group"); err != nil {
+		only, err := parseFilter(*filters)
+		if err := cmp.Or(c.require("group"), err); err != nil {
 			return nil, err
+		}
+		if only != nil && len(args) > 1 {
+			return nil, usageError{errors.New("--filter and IDs cannot be combined")}
 		}
 		var ids []streams.ID
 		for _, text := range args[1:] {
@@ -41,6 +55,6 @@ func newDLQRedrive() *cobra.Command {
 			}
 			ids = append(ids, id)
 		}
-		return a.Redrive(ctx, args[0], *group, ids)
+		return a.Redrive(ctx, args[0], *group, ids, only)
 	})
 }

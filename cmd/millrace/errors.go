@@ -41,6 +41,9 @@ func exitCode(err error) int {
 	if errors.As(err, &usage) || errors.As(err, &setting) {
 		return exitUsage
 	}
+	if outcome, ok := errors.AsType[outcomeError](err); ok {
+		return outcome.exitCode()
+	}
 	switch server.EndingOf(err) {
 	case server.Removed:
 		return exitRemoved

@@ -38,6 +38,9 @@ func exitNames(t *testing.T) (lines []string) {
 	} {
 		add(end.why, run(strings.Fields(end.args), fakes(end.err), io.Discard, io.Discard))
 	}
+	for _, state := range []string{"dead", "parked", "cancelled", "unknown", "running"} {
+		add("a wait for a job that is "+state, exitCode(outcomeError(state)))
+	}
 	add("a second SIGINT", signalCode(syscall.SIGINT))
 	add("a second SIGTERM", signalCode(syscall.SIGTERM))
 

@@ -77,5 +77,5 @@ func optional[T any](field any) *T {
 
 // Abort cancels jobs, and reports for each whether a work queue had not finished it.
 func (c Client) Abort(stream string, ids ...string) ([]bool, error) {
-	return c.Do(append([]any{"XQ.ABORT", stream}, redisconn.Args(ids)...)...).BoolSlice()
+	return c.once(append([]any{"XQ.ABORT", stream}, redisconn.Args(ids)...)...).BoolSlice()
 }

@@ -7,9 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
-
-	"github.com/charmbracelet/x/ansi"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
@@ -24,6 +21,7 @@ import (
 // DeadLetter is a job that has failed.
 type DeadLetter struct {
 	ID       string          `json:"id"` // in the dead-letter stream
+	TimeMs   int64           `json:"time_ms"`
 	Stream   display.Text    `json:"stream"`
 	Group    display.Text    `json:"group"`
 	JobID    display.Text    `json:"job_id"`
@@ -43,16 +41,19 @@ func (l DeadLetters) String() string {
 	if len(l.DeadLetters) == 0 {
 		return "No dead letters.\n"
 	}
-	t := newTable("ID", "GROUP", "ATTEMPTS", "ERROR")
+	t := newTable("ID", "TIME", "JOB", "GROUP", "ATTEMPTS", "FIELDS", "ERROR")
 	for _, d := range l.DeadLetters {
-		lastLine := d.Error[strings.LastIndexByte(string(d.Error), '\n')+1:]
-		t.add(d.ID, d.Group, d.Attempts, ansi.Truncate(cmp.Or(lastLine, d.Reason).String(), 38, "…"))
+		t.add(d.ID, formatTime(d.TimeMs), d.JobID, d.Group, d.Attempts, shortFields(d.Fields), shortError(cmp.Or(d.Error, d.Reason)))
 	}
 	return t.String() + more(l.Truncated)
 }
 
 // origin selects the dead letters in a DLQ. An empty stream or group matches all.
 type origin struct{ dlq, stream, group string }
+
+func (o origin) includes(d DeadLetter) bool {
+	return (o.stream == "" || o.stream == string(d.Stream)) && (o.group == "" || o.group == string(d.Group))
+}
 
 // deadLetterOf reports false for an entry that is no dead letter.
 func deadLetterOf(e client.Entry) (DeadLetter, bool) {
@@ -64,18 +65,19 @@ func deadLetterOf(e client.Entry) (DeadLetter, bool) {
 	}
 	attempts, _ := strconv.Atoi(string(get("deliveries")))
 	fields := jsonbytes.AppendFields(nil, e.Fields[:own])
-	return DeadLetter{e.ID.String(), get("stream"), get("group"), get("id"), attempts, get("reason"), get("error"), fields}, get("id") != ""
+	return DeadLetter{e.ID.String(), int64(e.ID.Ms), get("stream"), get("group"), get("id"), attempts, get("reason"), get("error"), fields}, get("id") != ""
 }
 
-// eachDeadLetter calls f for the dead letters in a range, until it returns false.
-func (a *Admin) eachDeadLetter(ctx context.Context, in client.Range, of origin, f func(DeadLetter) bool) error {
+// eachDeadLetter calls f for the dead letters in a range that pass a filter, until it returns false.
+// The filter also sees the dead- fields.
+func (a *Admin) eachDeadLetter(ctx context.Context, in client.Range, of origin, only *filter.Filter, f func(DeadLetter) bool) error {
 	for page, err := range a.Pages(ctx, in) {
 		if err != nil {
 			return err
 		}
 		for _, e := range page {
 			d, ok := deadLetterOf(e)
-			if ok && (of.stream == "" || of.stream == string(d.Stream)) && (of.group == "" || of.group == string(d.Group)) && !f(d) {
+			if ok && of.includes(d) && only.Matches(e.Fields) && !f(d) {
 				return nil
 			}
 		}
@@ -135,11 +137,11 @@ func (a *Admin) origins(ctx context.Context, name, group string) (all []origin, 
 }
 
 // ListDeadLetters lists the dead letters of a queue, or those in a DLQ. group may be empty.
-func (a *Admin) ListDeadLetters(ctx context.Context, name, group string, limit int) (DeadLetters, error) {
+func (a *Admin) ListDeadLetters(ctx context.Context, name, group string, only *filter.Filter, limit int) (DeadLetters, error) {
 	l := DeadLetters{DeadLetters: []DeadLetter{}}
 	all, err := a.origins(ctx, name, group)
 	for i := 0; i < len(all) && err == nil && !l.Truncated; i++ {
-		err = a.eachDeadLetter(ctx, client.Whole(all[i].dlq), all[i], func(d DeadLetter) bool {
+		err = a.eachDeadLetter(ctx, client.Whole(all[i].dlq), all[i], only, func(d DeadLetter) bool {
 			l.Truncated = len(l.DeadLetters) == limit
 			if !l.Truncated {
 				l.DeadLetters = append(l.DeadLetters, d)
@@ -157,7 +159,7 @@ func (a *Admin) queueOf(ctx context.Context, of origin) (string, error) {
 		return of.stream, nil
 	}
 	var found []string
-	err := a.eachDeadLetter(ctx, client.Whole(of.dlq), of, func(d DeadLetter) bool {
+	err := a.eachDeadLetter(ctx, client.Whole(of.dlq), of, nil, func(d DeadLetter) bool {
 		found = slices.Compact(append(found, string(d.Stream)))
 		return len(found) == 1
 	})
@@ -172,8 +174,8 @@ func (a *Admin) queueOf(ctx context.Context, of origin) (string, error) {
 	return found[0], nil
 }
 
-// Redrive returns dead letters to their group: those with the IDs, or all that exist now.
-func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.ID) (Done, error) {
+// Redrive returns dead letters to their group: those with the IDs, or all that exist now and pass a filter.
+func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.ID, only *filter.Filter) (Done, error) {
 	if group == "" { // origins would select all
 		return Done{}, noGroup(name, group)
 	}
@@ -197,7 +199,7 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 	moved := 0
 	for i := 0; i < len(ranges) && err == nil; i++ {
 		var n int
-		n, err = a.redriveRange(ctx, ranges[i], stream, group)
+		n, err = a.redriveMatches(ctx, ranges[i], stream, group, only)
 		moved += n
 		if err == nil && n == 0 && len(ids) > 0 {
 			err = fmt.Errorf("%s is no dead letter of this group", ids[i])
@@ -210,6 +212,21 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 	return done(moved, "Redrove %s.", count), nil
 }
 
+// redriveMatches redrives the matches of a filter one by one, because XQ.REDRIVE has no filter.
+func (a *Admin) redriveMatches(ctx context.Context, r client.Range, stream, group string, only *filter.Filter) (moved int, failed error) {
+	if only == nil {
+		return a.redriveRange(ctx, r, stream, group)
+	}
+	err := a.eachDeadLetter(ctx, r, origin{r.Stream, stream, group}, only, func(d DeadLetter) bool {
+		id, _ := streams.ParseID([]byte(d.ID), 0)
+		var n int
+		n, failed = a.redriveRange(ctx, client.Range{Stream: r.Stream, From: id, To: id}, stream, group)
+		moved += n
+		return failed == nil
+	})
+	return moved, cmp.Or(err, failed)
+}
+
 func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group string) (moved int, _ error) {
 	for from := r.From.String(); from != ""; {
 		n, next, err := a.XQ(ctx).Redrive(r.Stream, stream, group, from, r.To.String(), 1000)
@@ -220,7 +237,7 @@ func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group 
 		moved += int(n)
 	}
 	var kept error
-	err := a.eachDeadLetter(ctx, r, origin{r.Stream, stream, group}, func(d DeadLetter) bool {
+	err := a.eachDeadLetter(ctx, r, origin{r.Stream, stream, group}, nil, func(d DeadLetter) bool {
 		kept = fmt.Errorf("the server keeps others, such as %s: check the group's --filter", d.ID)
 		return false
 	})

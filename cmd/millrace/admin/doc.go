@@ -1,10 +1,11 @@
-// Package admin lists and changes streams, consumer groups, dead letters and scheduled entries.
+// Package admin lists and changes streams, consumer groups, jobs, dead letters and scheduled entries.
 //
 // Results are structs for JSON, whose String methods format them for people.
 //
 // Invariants:
 //
-//  1. Nothing deletes or skips entries before Admin.Confirm has accepted their number.
+//  1. Nothing deletes or skips entries before Admin.Confirm has accepted their number, unless the
+//     caller names each of them.
 //  2. Only the settings that the caller names are changed.
 //  3. An error says what was changed before it.
 //

@@ -7,9 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/charmbracelet/x/ansi"
-
-	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
@@ -47,9 +44,7 @@ func (l Schedule) String() string {
 		} else if s.Cron != "" {
 			every = s.Cron.String() + " (" + s.Zone.String() + ")"
 		}
-		var fields jsonbytes.Fields
-		_ = fields.UnmarshalJSON(s.Fields) // ListScheduled has encoded them
-		t.add(s.Name, time.UnixMilli(s.DueMs).Format(dueLayout), every, ansi.Truncate(client.FormatFields(fields), 28, "…"))
+		t.add(s.Name, time.UnixMilli(s.DueMs).Format(dueLayout), every, shortFields(s.Fields))
 	}
 	return t.String() + more(l.Truncated)
 }
@@ -59,15 +54,19 @@ func (a *Admin) ListScheduled(ctx context.Context, stream string, limit int) (Sc
 	rows, err := a.XQ(ctx).Scheduled(stream, "-", "", limit+1)
 	l := Schedule{make([]Scheduled, min(len(rows), limit)), len(rows) > limit}
 	for i, s := range rows[:len(l.Scheduled)] {
-		var fields [][]byte
-		for _, word := range s.Fields {
-			fields = append(fields, fmt.Append(nil, word))
-		}
+		fields := scheduledFields(s)
 		l.Scheduled[i] = Scheduled{
 			display.Text(s.Name), s.DueMs, s.EveryMs, display.Text(s.Cron), display.Text(s.Zone), jsonbytes.AppendFields(nil, fields),
 		}
 	}
 	return l, err
+}
+
+func scheduledFields(s xq.Scheduled) (fields [][]byte) {
+	for _, word := range s.Fields {
+		fields = append(fields, fmt.Append(nil, word))
+	}
+	return fields
 }
 
 // When is the timing of a scheduled entry.
@@ -153,14 +152,24 @@ func (a *Admin) isScheduledInTopic(ctx context.Context, stream, name string, whe
 	if layout, _ := a.XQ(ctx).Layout(stream); layout.Key == "" {
 		return false, nil
 	}
+	found := false
+	err := a.eachScheduled(ctx, stream, func(s xq.Scheduled) bool {
+		found = s.Name == name
+		return !found
+	})
+	return found, err
+}
+
+// eachScheduled calls f for the scheduled entries in the order of their due times, until it returns false.
+func (a *Admin) eachScheduled(ctx context.Context, stream string, f func(xq.Scheduled) bool) error {
 	for last := (xq.Scheduled{}); ; {
 		rows, err := a.XQ(ctx).Scheduled(stream, fmt.Sprint(last.DueMs), last.Name, 1000)
 		if err != nil || len(rows) == 0 {
-			return false, err
+			return err
 		}
 		for _, last = range rows {
-			if last.Name == name {
-				return true, nil
+			if !f(last) {
+				return nil
 			}
 		}
 	}

@@ -2,12 +2,16 @@ package admin
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/jsonbytes"
 )
 
 // table is rows of cells, which String aligns.
@@ -55,3 +59,32 @@ func more(truncated bool) string {
 }
 
 func formatMillis(ms int64) string { return display.Short(float64(ms) / 1000) }
+
+// formatTime formats Unix milliseconds, and 0 as an empty cell.
+func formatTime(ms int64) string {
+	if ms == 0 {
+		return ""
+	}
+	return time.UnixMilli(ms).Format(dueLayout)
+}
+
+func formatOptional[T any](value *T) string {
+	if value == nil {
+		return ""
+	}
+	return fmt.Sprint(*value)
+}
+
+// shortFields returns a cell for the output of jsonbytes.AppendFields.
+func shortFields(encoded json.RawMessage) string {
+	var fields jsonbytes.Fields
+	_ = fields.UnmarshalJSON(encoded) // this package has encoded them
+	return ansi.Truncate(client.FormatFields(fields), 28, "…")
+}
+
+// shortError returns a cell with the last line of an error.
+func shortError(text display.Text) string {
+	lines := strings.TrimRight(string(text), "\r\n")
+	last := display.Text(lines[strings.LastIndexByte(lines, '\n')+1:])
+	return ansi.Truncate(last.String(), 38, "…")
+}

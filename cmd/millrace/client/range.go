@@ -7,6 +7,8 @@ import (
 	"iter"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -51,6 +53,32 @@ func (s *Session) Pages(ctx context.Context, r Range) iter.Seq2[[]Entry, error] 
 				r.From, more = last.Next()
 			}
 			count = NextCount(len(page), len(reply))
+		}
+	}
+}
+
+// Search returns the entries of a range that pass a filter, the oldest first. It ends after an error.
+// The server applies the filter, so Search needs Millrace.
+func (s *Session) Search(ctx context.Context, r Range, f *filter.Filter) iter.Seq2[Entry, error] {
+	options := []any{"COUNT", 100}
+	for _, term := range f.Terms() {
+		options = append(options, "FILTER", term.Field, term.Pattern)
+	}
+	return func(yield func(Entry, error) bool) {
+		for more := true; more; more = !r.From.IsZero() {
+			reply, err := s.Raw(ctx, append([]any{"XQ.RANGE", r.Stream, r.From, r.To}, options...)...)
+			if err != nil {
+				yield(Entry{}, err)
+				return
+			}
+			_, rest := wire.Head(reply)
+			size, cursor := wire.Head(rest)
+			r.From, _ = streams.ParseID(cursor[:size], 0)
+			for _, e := range Entries(rest[wire.Len(rest):]) {
+				if !yield(e, nil) {
+					return
+				}
+			}
 		}
 	}
 }

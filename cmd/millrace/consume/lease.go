@@ -16,7 +16,7 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-var errLost = errors.New("this worker no longer owns it")
+var errLost = errors.New("it was canceled, or this worker no longer owns it")
 
 // rules holds the group's settings that concern a worker.
 type rules struct {

@@ -1,0 +1,154 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/server/xq"
+)
+
+// Job is the state of a job. A field that does not apply has its zero value.
+type Job struct {
+	ID         string        `json:"id"`
+	Group      display.Text  `json:"group"`
+	State      string        `json:"state"`
+	Attempts   *int64        `json:"attempts"`
+	Consumer   display.Text  `json:"consumer"`
+	DueMs      int64         `json:"due_ms"`
+	FinishedMs int64         `json:"finished_ms"`
+	Error      display.Text  `json:"error"`
+	Progress   *display.Text `json:"progress"`
+	Result     *display.Text `json:"result"`
+	DeadID     string        `json:"dead_id"`
+	RedrivenAs string        `json:"redriven_as"`
+}
+
+func jobOf(group string, j xq.Job) Job {
+	return Job{
+		ID: j.ID, Group: display.Text(group), State: j.State, Attempts: j.Attempts, Consumer: display.Text(j.Consumer),
+		DueMs: j.Due, FinishedMs: j.Finished, Error: display.Text(j.Error),
+		Progress: (*display.Text)(j.Progress), Result: (*display.Text)(j.Result), DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
+	}
+}
+
+func (j Job) String() string {
+	t := table{
+		{"id", j.ID}, {"group", j.Group.String()}, {"state", j.State}, {"attempts", formatOptional(j.Attempts)},
+		{"consumer", j.Consumer.String()}, {"due", formatTime(j.DueMs)}, {"finished", formatTime(j.FinishedMs)},
+		{"error", j.Error.String()}, {"progress", formatOptional(j.Progress)}, {"result", formatOptional(j.Result)},
+		{"dead letter", j.DeadID}, {"redriven as", j.RedrivenAs},
+	}
+	return slices.DeleteFunc(t, func(row []string) bool { return row[1] == "" }).String()
+}
+
+// JobRef selects a job.
+type JobRef struct {
+	Stream string
+	Group  string // empty for the only work queue
+	Job    string // an ID, or with ByName the name of a schedule
+	ByName bool
+}
+
+// chooseQueue returns group or, if that is empty, the only work queue of a stream.
+func (a *Admin) chooseQueue(ctx context.Context, stream, group string) (string, error) {
+	if group != "" {
+		return group, nil
+	}
+	info, err := a.XQ(ctx).Info(stream)
+	queues := slices.DeleteFunc(info.Groups, func(g xq.Group) bool {
+		_, isQueue := queueopts.Get(g.Settings, "ACKWAIT")
+		return !isQueue
+	})
+	switch {
+	case errcode.Is(err, errcode.NoSuchKey):
+		return "", client.NoStream(stream)
+	case errcode.Is(err, errcode.NoPerm):
+		return "", fmt.Errorf("list the groups, because --group is not given: %w", err)
+	case err != nil:
+		return "", err
+	case len(queues) == 0:
+		return "", fmt.Errorf("stream %q has no work queue: that is a group with --ack-wait", stream)
+	case len(queues) > 1:
+		return "", fmt.Errorf("stream %q has several work queues, such as %q and %q: pass --group", stream, queues[0].Name, queues[1].Name)
+	}
+	return queues[0].Name, nil
+}
+
+func (a *Admin) readJob(ctx context.Context, r JobRef) (xq.Job, error) {
+	if r.ByName {
+		return a.XQ(ctx).NamedJob(r.Stream, r.Group, r.Job)
+	}
+	return a.XQ(ctx).Job(r.Stream, r.Group, r.Job)
+}
+
+// ShowJob returns the current state of a job.
+func (a *Admin) ShowJob(ctx context.Context, r JobRef) (_ Job, err error) {
+	r.Group, err = a.chooseQueue(ctx, r.Stream, r.Group)
+	if err != nil {
+		return Job{}, err
+	}
+	j, err := a.readJob(ctx, r)
+	return jobOf(r.Group, j), err
+}
+
+const (
+	// jobBlock is how long one XQ.JOB blocks. The session takes a longer silence for an outage.
+	jobBlock = 2 * time.Second
+	// schedulePoll is the interval at which a schedule is read, because XQ.JOB cannot block on a name.
+	schedulePoll = 250 * time.Millisecond
+)
+
+// AwaitJob returns the outcome of a job, or its state after a timeout other than 0. It follows a job
+// that was redriven under a new ID.
+func (a *Admin) AwaitJob(ctx context.Context, r JobRef, timeout time.Duration) (_ Job, err error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(timeout, math.MaxInt64))
+	defer cancel()
+	deadline, _ := ctx.Deadline()
+	r.Group, err = a.chooseQueue(ctx, r.Stream, r.Group)
+	if err != nil {
+		return Job{}, err
+	}
+	j, err := a.readJob(ctx, r)
+	for err == nil && ctx.Err() == nil {
+		switch {
+		case j.State == xq.JobScheduled:
+			syncx.Sleep(ctx, schedulePoll)
+			j, err = a.readJob(ctx, r)
+		case j.Active(), j.RedrivenAs != "":
+			j, err = a.XQ(ctx).AwaitJob(r.Stream, r.Group, cmp.Or(j.RedrivenAs, j.ID), "", min(jobBlock, time.Until(deadline)))
+		default:
+			return jobOf(r.Group, j), nil
+		}
+	}
+	return jobOf(r.Group, j), err
+}
+
+// CancelJobs cancels the unfinished ones among some jobs. It returns an error if there are others.
+func (a *Admin) CancelJobs(ctx context.Context, stream string, ids []string) (Done, error) {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	canceled, err := a.XQ(ctx).Abort(stream, ids...)
+	if err != nil {
+		return Done{}, err
+	}
+	var others []string
+	for i, ok := range canceled {
+		if !ok {
+			others = append(others, ids[i])
+		}
+	}
+	count := display.Count(len(ids)-len(others), "job", "jobs")
+	if others != nil {
+		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
+	}
+	return done(len(ids), "Canceled %s.", count), nil
+}

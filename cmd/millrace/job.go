@@ -1,0 +1,143 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/cmd/millrace/admin"
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/server/xq"
+)
+
+// The exit codes of job wait for a job that is not done.
+const (
+	exitJobFailed     = 3
+	exitJobCancelled  = 4
+	exitJobUnknown    = 5
+	exitJobUnfinished = 6
+)
+
+func newJob() *cobra.Command {
+	return parentCommand("job", "Show, wait for, cancel and find the jobs of a work queue",
+		newJobShow(), newJobWait(), newJobCancel(), newJobFind())
+}
+
+// addQueue adds --group to a command that defaults to the only work queue.
+func (c *clientCommand) addQueue() *string {
+	return c.own.Flags.StringP("group", "g", "", "`name` of the group, if the stream has several work queues")
+}
+
+// addJobRef adds the flags that select a job together with the arguments.
+func (c *clientCommand) addJobRef() func(args []string) admin.JobRef {
+	group := c.addQueue()
+	byName := c.own.Flags.Bool("name", false, "the argument is a schedule's name, even if it looks like an ID")
+	return func(args []string) admin.JobRef {
+		return admin.JobRef{Stream: args[0], Group: *group, Job: args[1], ByName: *byName || !entryID.MatchString(args[1])}
+	}
+}
+
+func newJobShow() *cobra.Command {
+	c := newClientCommand("show stream id|name", "Show the state of a job, by its ID or the name of its schedule",
+		"  millrace job show jobs 1798761600000-0\n  millrace job show jobs report --group crew")
+	ref := c.addJobRef()
+	return c.prints(admin.Job{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		j, err := a.ShowJob(ctx, ref(args))
+		if j.State == xq.JobUnknown {
+			c.notify("The job " + whyUnknown + ".")
+		}
+		return j, err
+	})
+}
+
+func newJobWait() *cobra.Command {
+	c := newClientCommand("wait stream id|name", "Wait for the outcome of a job",
+		"  millrace job wait jobs 1798761600000-0 --timeout 5m")
+	c.Long = "Wait for the outcome of a job, through any outage, and show it. The exit code is\n" +
+		"0 if the job is done, 3 if it is dead or parked, 4 if it is cancelled, 5 if it\n" +
+		"is unknown, and 6 if it is unfinished after --timeout. A finished job is unknown\n" +
+		"unless its group has --history."
+	ref := c.addJobRef()
+	var timeout time.Duration
+	c.own.Flags.Var(lengthFlag(&timeout), "timeout", "stop waiting after this `duration`")
+	output := c.addJSON(admin.Job{})
+	return c.runs(func(args []string) error {
+		return c.connected(func(s *client.Session) error {
+			c.outlastOutages(s)
+			j, err := (&admin.Admin{Session: s}).AwaitJob(c.Context(), ref(args), timeout)
+			if err != nil {
+				return err
+			}
+			err = output.write(c.OutOrStdout(), j, j.String())
+			if j.State != xq.JobDone { // a closed pipe must not turn this into a success
+				return outcomeError(j.State)
+			}
+			return err
+		})
+	})
+}
+
+const whyUnknown = "does not exist, was skipped, or has finished without a record (see millrace group set --history)"
+
+// outcomeError is the state of a job that is not done at the end of a wait.
+type outcomeError string
+
+func (e outcomeError) Error() string {
+	switch e.exitCode() {
+	case exitJobUnknown:
+		return "the job " + whyUnknown
+	case exitJobUnfinished:
+		return "the job is still " + string(e) + " after --timeout"
+	}
+	return "the job is " + string(e)
+}
+
+func (e outcomeError) exitCode() int {
+	switch e {
+	case xq.JobDead, xq.JobParked:
+		return exitJobFailed
+	case xq.JobCancelled:
+		return exitJobCancelled
+	case xq.JobScheduled, xq.JobWaiting, xq.JobRunning, xq.JobRetrying:
+		return exitJobUnfinished
+	}
+	return exitJobUnknown
+}
+
+func newJobCancel() *cobra.Command {
+	c := newClientCommand("cancel stream id ...", "Cancel jobs and delete their entries, for all groups",
+		"  millrace job cancel jobs 1798761600000-0")
+	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		for _, id := range args[1:] {
+			if !entryID.MatchString(id) {
+				return nil, usageError{fmt.Errorf("%q is not the ID of a job; for a schedule, use millrace schedule cancel", id)}
+			}
+		}
+		return a.CancelJobs(ctx, args[0], args[1:])
+	})
+}
+
+func newJobFind() *cobra.Command {
+	c := newClientCommand("find stream [field=pattern ...]", "Search entries, dead letters and schedules, and show their states",
+		"  millrace job find jobs customer=42 --since yesterday")
+	group := c.addQueue()
+	within := client.Whole("")
+	c.own.Flags.Var(positionFlag(&within.From, 0), "since", "only jobs that were added, dead-lettered or due from this time on")
+	c.own.Flags.Var(positionFlag(&within.To, math.MaxUint64), "until", "only jobs that were added or due up to this time")
+	limit := c.addLimit()
+	return c.prints(admin.FoundJobs{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		f, err := parseFilter(args[1:])
+		if err != nil {
+			return nil, err
+		}
+		if within.To.Less(within.From) {
+			return nil, usageError{errors.New("--until is before --since")}
+		}
+		within.Stream = args[0]
+		return a.FindJobs(ctx, admin.JobSearch{Range: within, Group: *group, Filter: f, Limit: *limit})
+	})
+}

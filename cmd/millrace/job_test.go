@@ -1,0 +1,94 @@
+//go:build !nohttp
+
+package main
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+// jobRow is commands for the node, and then a subcommand. Its output is compared with single spaces.
+type jobRow struct {
+	send       string
+	code       int
+	line, want string
+}
+
+// playJobRows begins with the jobs 1-1 to 4-1, of which the first three are running.
+func playJobRows(t *testing.T, rows []jobRow) {
+	n := newImportNode(t)
+	n.send("XADD q 1-1 k a; XADD q 2-1 k b; XADD q 3-1 k a; XADD q 4-1 k c; XGROUP CREATE q plain 0")
+	n.exits(0, "group create q g --from start --ack-wait 1h --max-attempts 1 --history 1d --history-bytes 2mb")
+	n.send("XREADGROUP GROUP g c COUNT 3 STREAMS q >")
+	for _, row := range rows {
+		if row.send != "" {
+			n.send(row.send)
+		}
+		out := strings.Join(strings.Fields(n.exits(row.code, row.line)), " ")
+		if !strings.Contains(out, row.want) || strings.Contains(out, "\x1b") || !utf8.ValidString(out) {
+			t.Errorf("%s: got %q, want %q", row.line, out, row.want)
+		}
+	}
+}
+
+func TestJobShowAndCancel(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"", 0, "group set q g --history 2h", "Changed"},
+		{"", 0, "group info q g --json", `"HISTORY", "7200000", "HISTORYBYTES", "2097152"`},
+		{"", 1, "group set q g --history-bytes 1", "--history-bytes"},
+		{"", 1, "group set q plain --history 1h", "--ack-wait"},
+		{"XQ.TOUCH q g c IDS 1 1-1 PROGRESS \x1b[2J", 0, "job show q 1-1", "state running attempts 1 consumer c progress"},
+		{"XQ.ACK q g 1-1 \xff", 0, "job show q 1-1", `result \xff`},
+		{"", 0, "job show q 1-1 --json", `"progress": null, "result": { "base64": "/w==" }`},
+		{"", 0, "job show q 9-9", "does not exist"},
+		{"XQ.SCHEDULE q 9-9 IN 3600000 * k a", 0, "job show q 9-9 --name", "scheduled"},
+		{"", 1, "job show missing 1-1", "no such stream"},
+		{"", 1, "job show q 1-1 -g plain", "not a work queue"},
+		{"", 64, "job cancel q 2-1 report", "schedule cancel"},
+		{"", 0, "job cancel q 2-1 2-1", "Canceled 1 job."},
+		{"", 1, "job cancel q 1-1 4-1", "canceled 1 job; already finished"},
+		{"XQ.SET q GROUP plain ACKWAIT 1000", 1, "job show q 4-1", "pass --group"},
+		{"ACL SETUSER ann on nopass ~q +xq.job", 0, "job show q 4-1 -g g --user ann", "cancelled"},
+		{"", 0, "group set q g --unset history,history-bytes", "Changed"},
+		{"", 0, "job show q 4-1 -g g", "unknown"},
+	})
+}
+
+func TestJobWaitExitsWithTheOutcome(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"", 6, "job wait q 1-1 --timeout 50ms", "still running"},
+		{"XQ.ACK q g 1-1 fine", 0, "job wait q 1-1", "result fine"},
+		{"XQ.NACK q g c FAIL IDS 1 2-1 ERROR bad", 3, "job wait q 2-1 --json", `"error": "bad"`},
+		{"XQ.ABORT q 4-1", 4, "job wait q 4-1", "cancelled"},
+		{"", 5, "job wait q 9-9", "--history"},
+		{"XQ.SCHEDULE q later IN 3600000 * k a", 6, "job wait q later --timeout 50ms", "still scheduled"},
+		{"XQ.ALTER q GROUP g UNSET DEADLETTER; XQ.NACK q g c FATAL IDS 1 3-1", 3, "job wait q 3-1", "parked"},
+		{"XDEL q 2-1; XQ.REDRIVE {q}.dead q g - +", 0, "consume q -g g -n 1", `"b"`},
+		{"", 0, "job wait q 2-1", "done"},
+	})
+}
+
+func TestJobsAndDeadLettersAreFoundByTheirFields(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XQ.NACK q g c FAIL IDS 3 1-1 2-1 3-1 ERROR bad\x1b", 0, "job find q k=b", "dead 1 k=b bad"},
+		{"XQ.ALTER q GROUP g UNSET HISTORY", 0, "job find q k=a --limit 1", "dead 1 k=a bad"},
+		{"", 0, "job find q k=a --limit 2 --json", `"truncated": false`},
+		{"XDEL q 2-1", 0, "job find q k=b", "dead 1 k=b bad"},
+		{"", 0, "job find q k=b --until 1-1", "No jobs"},
+		{"", 0, "job find q k=c", "waiting 0 k=c"},
+		{"", 0, "job find q k=c --since yesterday --json", `"jobs": []`},
+		{"XQ.SCHEDULE q later IN 3600000 * k c", 0, "job find q k=c --since yesterday", "scheduled 0 k=c"},
+		{"", 0, "job find q k=c --limit 1", "There are more"},
+		{strings.Repeat("XADD q * k d;", 100) + "XADD q * k d last 1", 0, "job find q k=d --limit 101", "last=1"},
+		{"", 1, "job find q k=none -g plain", "not a work queue"},
+		{"ACL SETUSER ann on nopass ~q +@stream", 1, "job find q k=b --user ann", "{q}.dead"},
+		{"", 0, "dlq list q --filter k=b --limit 1", "2-1 g 1 k=b bad"},
+		{"", 0, "dlq list q --filter dead-reason=expired", "No dead letters"},
+		{"", 64, "dlq redrive q -g g --filter k", "field=value"},
+		{"", 64, "dlq redrive q -g g --filter k=a 1-1", "cannot be combined"},
+		{"", 0, "dlq redrive q -g g --filter k=none", "Redrove 0"},
+		{"", 0, "dlq redrive q -g g --filter k=a", "Redrove 2"},
+		{"", 0, "dlq list q --limit 1", "k=b"},
+	})
+}
