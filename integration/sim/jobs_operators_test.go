@@ -20,6 +20,8 @@ type jobRules struct {
 	queue, exclusive, filter bool
 	orderBy                  string
 	deliveries               int
+	history                  time.Duration
+	tight                    bool // HISTORYBYTES has space for only a few records
 }
 
 func (r jobRules) skips(j *job) bool { return r.filter && j.fields["is"] == "other" }
@@ -37,10 +39,13 @@ func (q *jobQueue) randomRules() (r jobRules, options string) {
 		field = "k"
 		options += " PERSHARD"
 	}
-	switch q.w.rng.IntN(4) {
-	case 0:
+	switch n := q.w.rng.IntN(4); {
+	case q.batches:
+		r.orderBy, r.exclusive = field, n == 0
+		options += " ORDERBY " + field + " BATCH 3"
+	case n == 0:
 		r.exclusive = oneOf(q, true, true, false)
-	case 1:
+	case n == 1:
 		options += oneOf(q, " PRIORITYBY p", " FAIRBY "+field, " FAIRBY "+field+" KEYLIMIT 2")
 	default:
 		r.orderBy, r.exclusive = field, oneOf(q, true, false, false)
@@ -56,7 +61,22 @@ func (q *jobQueue) randomRules() (r jobRules, options string) {
 		options += fmt.Sprintf(" DEADLETTER %d {jobs}.dead", r.deliveries)
 		options += oneOf(q, "", "", "", fmt.Sprint(" EXPIRE ", jobLifetime.Milliseconds()))
 	}
+	if q.records {
+		options += q.randomHistory(&r)
+	}
 	return r, options
+}
+
+// randomHistory completes rules, and returns the options. XQ.SET keeps those that it omits.
+func (q *jobQueue) randomHistory(r *jobRules) (options string) {
+	r.history, r.tight = q.rules.history, q.rules.tight
+	if r.history > 0 && oneOf(q, true, false) {
+		return ""
+	}
+	r.history = oneOf(q, 0, 4*ackWait, time.Hour, time.Hour, time.Hour, time.Hour)
+	bytes := oneOf(q, 1024, 1<<26, 1<<26, 1<<26, 1<<26, 1<<26)
+	r.tight = bytes == 1024
+	return fmt.Sprintf(" HISTORY %d HISTORYBYTES %d", r.history.Milliseconds(), bytes)
 }
 
 func (q *jobQueue) configure() {
@@ -65,6 +85,7 @@ func (q *jobQueue) configure() {
 	}
 	rules, options := q.randomRules()
 	q.do("XQ.SET jobs GROUP g %s", options)
+	q.leaveRules(rules)
 	q.rules = rules
 	for _, j := range q.jobs {
 		j.filtered = j.filtered || rules.skips(j)
@@ -130,25 +151,40 @@ func (q *jobQueue) redrive() {
 	}
 	q.require(err != nil && len(moved) == 0 || err == nil && listOf(reply)[1] == int64(len(moved)),
 		"the redrive has removed %d dead letters", len(moved))
-	appended := map[any]int{}
+	appended := map[any][]any{} // the new IDs, by the field n
 	for _, entry := range listOf(q.query("XRANGE jobs - +")) {
 		if fields := listOf(entry)[1]; q.find(idOf(entry)) == nil {
 			q.addJob(idOf(entry), fields).delivered = true
-			appended[fieldsOf(fields)["n"]]++
+			n := fieldsOf(fields)["n"]
+			appended[n] = append(appended[n], idOf(entry))
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(moved)) {
 		j := moved[id]
 		delete(q.dead, id)
-		appended[j.fields["n"]]--
-		if appended[j.fields["n"]] < 0 {
-			j.finished, j.parked = false, false
-			j.revived, j.delivered = true, true
-			j.fatal = j.fatal && j.replayed // it may have failed again meanwhile
+		ids := appended[j.fields["n"]]
+		if len(ids) == 0 {
+			j.revive()
+			continue
+		}
+		appended[j.fields["n"]] = ids[1:]
+		if j.outcome.deadID == id {
+			j.outcome.deadID, j.outcome.redrivenAs = nil, ids[0]
 		}
 	}
 	q.newEpoch()
 	q.checkStored()
+}
+
+// revive records a redrive under the job's own ID.
+func (j *job) revive() {
+	if j.parked {
+		j.reports = jobReports{}
+	}
+	j.finished, j.parked, j.cancelled = false, false, false
+	j.revived, j.delivered = true, true
+	j.fatal = j.fatal && j.replayed // it may have failed again meanwhile
+	j.outcome, j.state, j.holder = jobOutcome{}, "", nil
 }
 
 // redriveWithinLimit redrives under a retention without ACKED. Setting the limit may discard jobs,
@@ -188,6 +224,9 @@ func (q *jobQueue) unpark() {
 		claimed := listOf(q.do("XCLAIM jobs g operator 0 %v", j.id))
 		q.checkDeadLetters()
 		q.require(len(claimed) == 1 || j.finished, "%v cannot be claimed", j)
+		if len(claimed) == 1 {
+			j.startAttempt("operator")
+		}
 		q.acknowledge(j)
 	}
 }
@@ -196,6 +235,7 @@ func (q *jobQueue) deleteConsumer() {
 	if worker := oneOf(q, q.workers...); q.rules.queue { // a plain group would drop its jobs
 		q.crash(worker)
 		q.do("XGROUP DELCONSUMER jobs g %s", worker.name)
+		q.letGo(worker.name, nil)
 	}
 }
 
@@ -210,6 +250,10 @@ func (q *jobQueue) deleteJob() {
 
 // restart kills or stops the node, and starts it.
 func (q *jobQueue) restart() {
+	if q.cluster {
+		q.failOver()
+		return
+	}
 	q.log = append(q.log, "the node starts")
 	m := q.w.members[0]
 	if oneOf(q, true, false) {
@@ -227,6 +271,7 @@ func (q *jobQueue) raiseLevel() {
 	q.restart()
 	q.do("MILLRACE UPGRADE")
 	q.sleep(2 * time.Second) // maintenance converts the group
-	q.strict = true
+	q.leaveRules(q.rules)
+	q.strict, q.records = true, true
 	q.newEpoch()
 }

@@ -22,10 +22,27 @@ type job struct {
 	revived   bool // an operator has put it back, perhaps after later jobs had started
 	delivered bool // or it is pending for another valid reason
 
-	worker   *jobWorker // of the last delivery
-	epoch    int        // of the last delivery by a read of new jobs
-	attempts int        // deliveries
-	excused  int        // deliveries in which an earlier job of the read failed first
+	worker    *jobWorker // of the last delivery
+	epoch     int        // of the last delivery by a read of new jobs
+	attempts  int        // deliveries
+	excused   int        // deliveries in which an earlier job of the read failed first
+	excusedIn int        // the last of those deliveries
+	consumer  string     // of the last delivery
+
+	reports    jobReports
+	outcome    jobOutcome
+	droppable  bool // HISTORY or HISTORYBYTES may have dropped the outcome
+	cancelled  bool
+	holder     *pendingRow // who may still run it after an abort, under ORDERBY
+	state      string      // in the last reply of XQ.JOB; empty after a change
+	stateEpoch int
+}
+
+func (j *job) excuseAttempt() {
+	if j.excusedIn != j.attempts {
+		j.excused++
+		j.excusedIn = j.attempts
+	}
 }
 
 func (j *job) String() string { return fmt.Sprint("job ", j.id) }
@@ -136,9 +153,11 @@ func (q *jobQueue) recordDeadLetters(letters []any) {
 		deserved := j.fatal || j.attempts-j.excused >= q.rules.deliveries
 		if fields["dead-reason"] == "expired" {
 			deserved = time.Since(time.UnixMilli(int64(j.id.Ms))) >= jobLifetime
+			j.reports = jobReports{err: "expired: not finished within EXPIRE"}
 		}
 		q.require(deserved, "%v is a dead letter after %d attempts of its own", j, j.attempts-j.excused)
-		j.finished, j.parked = true, false
+		q.require(!j.cancelled, "%v is a dead letter after an abort", j)
+		q.finish(j, jobOutcome{state: "dead", at: time.UnixMilli(int64(jobID(idOf(letter)).Ms)), deadID: idOf(letter)})
 		q.dead[idOf(letter)] = j
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +23,7 @@ func TestJobsAreConserved(t *testing.T) {
 		for _, kind := range []string{"stream", "topic"} {
 			t.Run(kind, func(t *testing.T) {
 				q := &jobQueue{topic: kind == "topic", oldLevel: seed%3 == 1, strict: seed%3 != 1, quiet: seed%2 == 0}
+				q.records, q.cluster, q.batches = !q.oldLevel, seed%3 == 2, seed%5 == 3
 				simulateWith(t, seed, q.run)
 				q.checkExports(t)
 			})
@@ -135,7 +137,7 @@ func TestJobsOfATopicFailInTheOrderOfTheReply(t *testing.T) {
 	})
 }
 
-// jobQueue drives the group g of the key jobs on a standalone node, from one goroutine.
+// jobQueue drives the group g of the key jobs, from one goroutine.
 type jobQueue struct {
 	jobClient
 	w        *world
@@ -143,6 +145,13 @@ type jobQueue struct {
 	oldLevel bool // the node starts at level 4
 	strict   bool // the promises of level 5 are checked
 	quiet    bool // operators act rarely, so that failures run their course
+	records  bool // the level is 6 or higher
+	cluster  bool // three nodes, instead of a standalone one
+	batches  bool // every queue has ORDERBY and BATCH, where an abort affects other jobs
+
+	node     int         // to which the clients connect
+	elected  atomic.Bool // a leader may not have written yet
+	tookOver time.Time   // the last change of leaders, which restarts ACKWAIT
 
 	rules     jobRules
 	retention string
@@ -169,27 +178,46 @@ func (q *jobQueue) run(w *world) []string {
 			if step == *jobSteps/4 && !q.strict {
 				q.raiseLevel()
 			}
+			if step == *jobSteps/2 && q.cluster {
+				q.failOver()
+			}
+			if step == *jobSteps*2/3 && q.cluster {
+				q.split()
+			}
 			q.step()
 			q.checkCounts()
+			q.checkSomeStates(step)
 			if step%10 == 5 {
 				q.do("DEBUG PACK ALL")
 				samples.Add(q.do("MILLRACE STREAMS"))
 			}
 		}
+		q.checkStates(q.jobs...)
 		q.drain()
+		q.checkStates(q.jobs...)
 		q.require(samples.Check() == nil, "only %v", samples)
 	})
 }
 
-func (q *jobQueue) create(shards int) {
+func (q *jobQueue) startStandalone() {
 	w := q.w
 	w.members = w.members[:1]
-	w.nodes, w.parts, w.standalone = 1, 2, true
+	w.nodes, w.standalone = 1, true
 	w.network.Delay(clientAddr, w.members[0].addr, 0)
 	if q.oldLevel {
 		w.members[0].table = commandstest.TableAt(4)
 	}
 	q.restart()
+}
+
+func (q *jobQueue) create(shards int) {
+	q.w.parts = 2
+	q.w.trace.setWatch(q.noteElection)
+	if q.cluster {
+		q.formCluster()
+	} else {
+		q.startStandalone()
+	}
 	if q.topic {
 		q.do("XQ.TOPIC jobs SHARDS %d KEY k", shards)
 	}
@@ -205,6 +233,10 @@ func (q *jobQueue) step() {
 	switch n := q.w.rng.IntN(100); {
 	case n < 10:
 		q.produce()
+	case n < 14 && q.records:
+		q.abort()
+	case n < 20 && q.records:
+		q.reportProgress(worker)
 	case n < 70:
 		q.work(worker)
 	case n < 84:
@@ -249,7 +281,7 @@ func (q *jobQueue) sleep(d time.Duration) {
 }
 
 func (q *jobQueue) connect() *conn {
-	c, err := q.w.connect(0)
+	c, err := q.w.connect(q.node)
 	q.require(err == nil, "connect: %v", err)
 	return c
 }

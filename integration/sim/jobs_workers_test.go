@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing/synctest"
+	"time"
 )
 
 // jobWorker follows the manual: it processes a read in order, abandons the rest after a failure, and
@@ -59,14 +60,23 @@ func (q *jobQueue) work(worker *jobWorker) {
 }
 
 func (q *jobQueue) acknowledge(j *job) {
-	if q.do("XACK jobs g %v", j.id) == int64(1) {
-		j.finished, j.parked = true, false
+	line := fmt.Sprint("XACK jobs g ", j.id)
+	var result any
+	if q.records && oneOf(q, true, false) {
+		result = q.newText("result")
+		line = fmt.Sprint("XQ.ACK jobs g ", j.id, " ", result)
+	}
+	j.holder = nil
+	if q.do("%s", line) == int64(1) {
+		q.require(!j.cancelled || !q.rules.queue, "%v is acknowledged after an abort", j)
+		q.finish(j, jobOutcome{state: "done", at: time.Now(), result: result})
 	}
 }
 
 func (q *jobQueue) read(worker *jobWorker) {
 	if worker.reconnected {
 		worker.reconnected, worker.lostReply = false, false
+		q.letGo(worker.name, nil)
 		q.receive(worker, entriesOfRead(q.do("XREADGROUP GROUP g %s STREAMS jobs 0", worker.name)))
 		return
 	}
@@ -90,24 +100,51 @@ func (q *jobQueue) receive(worker *jobWorker, entries []any) {
 			continue
 		}
 		q.checkOrder(worker, j)
-		q.countDelivery(j)
+		q.countDelivery(worker, j)
 		j.worker = worker
 		worker.jobs = append(worker.jobs, j)
 	}
 }
 
-func (q *jobQueue) countDelivery(j *job) {
+func (q *jobQueue) countDelivery(worker *jobWorker, j *job) {
+	q.require(!j.cancelled, "%v is delivered after an abort", j)
+	q.require(j.state == "" || j.open() || j.stateEpoch != q.epoch, "%v is delivered after it was %s", j, j.state)
+	q.checkNotBlocked(j)
 	q.require(!j.finished || j.replayed, "%v is delivered after it was finished", j)
 	q.require(!j.parked || !q.rules.queue || !q.strict, "%v is delivered after FATAL", j)
 	j.finished, j.parked, j.delivered = false, false, true
 	j.worker = nil
+	j.startAttempt(worker.name)
+}
+
+func (j *job) startAttempt(consumer string) {
 	j.attempts++
+	j.consumer = consumer
+	j.outcome, j.state = jobOutcome{}, ""
+	j.reports.unanswered = j.reports.unanswered || j.reports.inFlight
+	j.reports.inFlight, j.reports.progress = true, nil
+}
+
+// release sends XQ.NACK, and returns its code.
+func (q *jobQueue) release(worker *jobWorker, j *job, mode string) any {
+	option, reports := "", j.reports
+	reports.inFlight = false
+	if mode != "SILENT" {
+		reports.err, reports.unanswered = q.newText("error"), false
+		option = fmt.Sprint(" ERROR ", reports.err)
+	}
+	code := listOf(q.do("XQ.NACK jobs g %s %s IDS 1 %v%s", worker.name, mode, j.id, option))[0]
+	if code != int64(-1) {
+		j.reports = reports
+	}
+	q.letGo(worker.name, j)
+	return code
 }
 
 // reject reports the failure of a worker's first job.
 func (q *jobQueue) reject(worker *jobWorker, mode string) {
 	failed, rest := worker.jobs[0], worker.jobs[1:]
-	code := listOf(q.do("XQ.NACK jobs g %s %s IDS 1 %v", worker.name, mode, failed.id))[0]
+	code := q.release(worker, failed, mode)
 	owned := code != int64(-1)
 	if owned && mode == "FATAL" {
 		failed.fatal = true
@@ -131,7 +168,7 @@ func (q *jobQueue) reject(worker *jobWorker, mode string) {
 func (q *jobQueue) excuse(worker *jobWorker, failed, j *job) {
 	current := func(j *job) bool { return j.owed() && j.worker == worker && j.epoch == q.epoch }
 	if q.strict && current(failed) && current(j) {
-		j.excused++
+		j.excuseAttempt()
 	}
 }
 
@@ -156,6 +193,21 @@ func (q *jobQueue) heartbeat(worker *jobWorker) {
 	if ids != "" {
 		q.do("XQ.TOUCH jobs g %s IDS %d%s", worker.name, len(worker.jobs), ids)
 	}
+}
+
+// reportProgress sends a heartbeat for a worker's first job, and releases the job if it is lost.
+func (q *jobQueue) reportProgress(worker *jobWorker) {
+	if len(worker.jobs) == 0 || !q.rules.queue {
+		return
+	}
+	j, text := worker.jobs[0], q.newText("progress")
+	if listOf(q.do("XQ.TOUCH jobs g %s IDS 1 %v PROGRESS %s", worker.name, j.id, text))[0] != int64(1) {
+		q.reject(worker, "SILENT")
+		return
+	}
+	q.require(!j.cancelled && j.consumer == worker.name, "%v accepts a heartbeat from a worker that has lost it", j)
+	j.reports.progress = text
+	q.heartbeat(worker)
 }
 
 func (w *jobWorker) idle() bool { return len(w.jobs) == 0 && !w.reconnected }
@@ -217,7 +269,7 @@ func (q *jobQueue) abandonRead(worker *jobWorker) {
 	q.log = append(q.log, "that reply is lost")
 	q.checkDeadLetters()
 	for _, entry := range lost {
-		q.countDelivery(q.find(idOf(entry)))
+		q.countDelivery(worker, q.find(idOf(entry)))
 		worker.lostReply = true
 	}
 }
