@@ -58,6 +58,12 @@ var jobStories = []struct{ name, settings, lines string }{
 		J 1 => "parked", "attempts", 3, "consumer", nil, "due", nil, "finished", nil, "error", "bad"
 		XQ.ACK jobs g 1 result => 1
 		J 1 => "unknown"`},
+	{"a permanent failure in a plain group is not retried by a queue", "", `
+		XQ.SET jobs GROUP g
+		R c
+		XQ.NACK jobs g c FATAL IDS 1 1
+		XQ.SET jobs GROUP g ACKWAIT 1000
+		J 1 => "parked"`},
 	{"a seek and a filter", "HISTORY 60000 FAIRBY k FILTER k a", `
 		R c
 		XACK jobs g 1

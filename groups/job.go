@@ -86,12 +86,12 @@ func (g *Group) pendingJob(p Pending, now, began int64) Job {
 		j.State, j.Consumer, j.Deadline = JobRunning, p.Owner, deadline
 	case p.Owner != NoOwner:
 		j.State, j.Error = JobRetrying, errorTimedOut
-	case p.Parked():
+	case p.Parked(), p.Count == math.MaxInt64: // a permanent failure may predate the queue's settings
 		j.State = JobParked
 	case p.Count > 0:
 		j.State = JobRetrying
 	}
-	if p.Due < parkedDue {
+	if p.Due < parkedDue && j.State != JobParked {
 		j.Due = p.Due
 	}
 	return j
