@@ -228,7 +228,11 @@ func admitRetry(c *Call, q *queueGroup, p groups.Pending, consumer groups.Consum
 }
 
 func mayRetry(c *Call, s *keyspace.StreamValue, g *groups.Group, p groups.Pending, consumer groups.ConsumerID) bool {
-	return !p.Parked() && g.Rules().InOrder(p, consumer) && !followsOtherShards(c, s, g)
+	if p.Parked() || !g.Rules().InOrder(p, consumer) || followsOtherShards(c, s, g) {
+		return false
+	}
+	// A retry releases the rest of the batch, in which an aborted job may still block the value.
+	return !g.Rules().AnyFollower(p, func(id streams.ID) bool { return mayStillRun(c, g, id) })
 }
 
 // claimable returns the pending entry and whether XCLAIM may claim it. With FORCE, an entry that is not pending becomes pending with a

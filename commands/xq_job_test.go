@@ -121,6 +121,13 @@ var jobStories = []struct{ name, settings, lines string }{
 		PASS 100
 		R d => 3-0
 		EXISTS {jobs}.dead => 0`},
+	{"a claim in its batch does not unblock the value of an aborted job", "ORDERBY k BATCH 3 FILTER k a", `
+		ALL c => (1-0 2-0 3-0)
+		XQ.ABORT jobs 2
+		PASS 900
+		XCLAIM jobs g d 20 1 => []
+		PASS 100
+		XCLAIM jobs g d 20 1 => 1-0`},
 	{"the batch of an aborted job uses no attempt", "HISTORY 60000 ORDERBY k BATCH 3 BACKOFF 0 0 DEADLETTER 1 {jobs}.dead FILTER k a", `
 		ALL c => (1-0 2-0 3-0)
 		XQ.ABORT jobs 2

@@ -41,6 +41,19 @@ func (s *subqueues) follows(id streams.ID) bool {
 	return s.get(value).inFlight > rest
 }
 
+// AnyFollower reports whether test is true for an entry that follows p in its batch.
+func (r *Rules) AnyFollower(p Pending, test func(streams.ID) bool) (found bool) {
+	if r == nil || r.g.subs == nil {
+		return false
+	}
+	value, _, _ := r.g.subs.valueOf(p.ID)
+	r.g.subs.followers.ascend(valueKey(value, p.ID), func(at *row) bool {
+		found = at[0] == value && at.id(1) != p.ID && test(at.id(1))
+		return at[0] == value && !found
+	})
+	return found
+}
+
 // AbandonRead releases the followers of an entry that its consumer has left unanswered.
 func (r *Rules) AbandonRead(failed Pending) {
 	if r.isUpgraded() && failed.Owner != NoOwner {
