@@ -212,3 +212,24 @@ func BenchmarkClone(b *testing.B) {
 		i += 7919
 	}
 }
+
+// BenchmarkHistory delivers and finishes jobs in batches of 100, of which eight are in flight.
+func BenchmarkHistory(b *testing.B) {
+	for name, policy := range map[string]groups.Policy{
+		"none": {AckWait: 100}, "growing": {AckWait: 100, History: 1e9, HistoryBytes: 1e12}, "full": {AckWait: 100, History: 1e9, HistoryBytes: 1e6},
+	} {
+		b.Run(name, func(b *testing.B) {
+			g := groups.New(streams.MinID, 0)
+			g.SetPolicy(policy)
+			for batch := range uint64(b.N / 100) {
+				for seq := range uint64(100) {
+					g.Put(groups.Pending{ID: streams.ID{Ms: batch + 8, Seq: seq}})
+				}
+				for seq := range uint64(100) {
+					g.Finish(streams.ID{Ms: batch ^ 1, Seq: seq}, int64(batch/3), nil)
+				}
+				g.LimitRecords(1)
+			}
+		})
+	}
+}

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 )
@@ -89,10 +90,27 @@ func (b *block) write(i int, r *row) {
 	}
 }
 
+// compare compares the key of row i with k.
+func (b *block) compare(i int, k *key, keys int) int {
+	for c, want := range k[:keys] {
+		if v := b.at(i, c); v != want {
+			return cmp.Compare(v, want)
+		}
+	}
+	return 0
+}
+
 // search returns the index of the first row at or above k, and whether that row's key is k.
 func (b *block) search(k *key, keys int) (index int, found bool) {
 	if b.n == 0 || k[0] < b.base[0] {
 		return 0, false
+	}
+	// A queue appends rows, and removes the first.
+	if b.compare(int(b.n)-1, k, keys) < 0 {
+		return int(b.n), false
+	}
+	if b.compare(0, k, keys) == 0 {
+		return 0, true
 	}
 	// The first column decides most comparisons, so it is compared without being decoded.
 	data, stride, mask, first := b.data, int(b.stride), widthMask[b.width[0]], k[0]-b.base[0]

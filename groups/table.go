@@ -14,6 +14,8 @@ type table struct {
 	token *token
 	rows  int
 	bytes int64
+	// edited is the span that was modified last, or zero after a span has left the tree.
+	edited span
 }
 
 // span is a tree item that holds one block. Its rows are at or above low and below the low of the next span. low may be below the
@@ -56,6 +58,10 @@ func (t *table) locate(k *key) (at span, ok bool) {
 	at, ok = trees.Of(t.tree).Max()
 	if !ok || at.low.compare(k) <= 0 {
 		return at, ok
+	}
+	// Changes in the other blocks come in runs.
+	if b := t.edited.block; b != nil && b.n > 0 && t.edited.low.compare(k) <= 0 && b.compare(int(b.n)-1, k, t.keys) >= 0 {
+		return t.edited, true
 	}
 	ok = false
 	trees.Of(t.tree).Descend(span{low: *k}, func(s span) bool {
@@ -162,6 +168,7 @@ func (t *table) locateForInsert(k *key) span {
 	trees.Of(t.tree).Delete(first)
 	first.low = *k
 	trees.Of(t.tree).Set(first)
+	t.edited = first
 	return first
 }
 
@@ -173,6 +180,7 @@ func (t *table) own(at span) span {
 		t.bytes += at.block.size()
 		trees.Of(t.tree).Set(at)
 	}
+	t.edited = at
 	return at
 }
 
@@ -187,6 +195,7 @@ func (t *table) add(low key, b *block) span {
 // drop removes a block from the tree.
 func (t *table) drop(at span) {
 	trees.Of(t.tree).Delete(at)
+	t.edited = span{}
 	t.bytes -= at.block.size()
 }
 
@@ -208,7 +217,9 @@ func (t *table) delete(k *key) (old row, ok bool) {
 	}
 	at = t.own(at)
 	at.block.remove(i)
-	t.shrink(at)
+	if i > 0 || !t.isHeadOfQueue(at) {
+		t.shrink(at)
+	}
 	return old, true
 }
 

@@ -50,6 +50,15 @@ func (t *table) removeLastRow(at span) {
 	at.block.remove(0)
 }
 
+// isHeadOfQueue reports whether a block is the first of many. It will probably be emptied soon, so it is not worth shrinking.
+func (t *table) isHeadOfQueue(at span) bool {
+	if t.rows < 16*maxRows {
+		return false
+	}
+	first, _ := trees.Of(t.tree).Min()
+	return first.block == at.block
+}
+
 // shrink frees memory after rows were removed from the block.
 func (t *table) shrink(at span) {
 	b := at.block
