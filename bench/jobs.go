@@ -17,6 +17,9 @@ type recordJob struct{ ruleJob }
 
 const withHistory = ackWait + "HISTORY 86400000 "
 
+// maxAwaited keeps the connections within the ports of one address, and a limit of 20,000 open files.
+const maxAwaited = 18_000
+
 func jobCases() (all []*testCase) {
 	add := func(name, title, unit string, goal metric, measure func(j recordJob, baseline bool) (float64, error)) {
 		goal.unit = "x"
@@ -103,8 +106,9 @@ func (j recordJob) memory() ([]float64, error) {
 
 // drainBesideWaiters awaits jobs of a second queue on the stream, which the first one skips.
 func (j recordJob) drainBesideWaiters(baseline bool) (float64, error) {
-	awaited, n := min(j.scaled(waiters), 2*waiters), j.scaled(200_000) // one address has too few ports for ten times as many
-	err := errors.Join(j.addNumbered(awaited), j.createGroup("awaited", withHistory), j.createGroup(group, withHistory))
+	awaited, n := min(j.scaled(waiters), maxAwaited), j.scaled(200_000)
+	_, err := j.do("CONFIG", "SET", "maxclients", strconv.Itoa(max(awaited, waiters)+500))
+	err = errors.Join(err, j.addNumbered(awaited), j.createGroup("awaited", withHistory), j.createGroup(group, withHistory))
 	_, seekErr := j.do("XGROUP", "SETID", j.key, group, "$")
 	if err := errors.Join(err, seekErr, j.fillValues(n, 1000)); err != nil {
 		return 0, err
