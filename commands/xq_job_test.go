@@ -128,6 +128,13 @@ var jobStories = []struct{ name, settings, lines string }{
 		XCLAIM jobs g d 20 1 => []
 		PASS 100
 		XCLAIM jobs g d 20 1 => 1-0`},
+	{"an aborted job ends with its queue", "ORDERBY k", `
+		R c => 1-0
+		XQ.ABORT jobs 1
+		XQ.SET jobs GROUP g
+		XQ.SET jobs GROUP g ACKWAIT 1000 HISTORY 60000
+		XACK jobs g 1 => 0
+		J 1 => "unknown"`},
 	{"the batch of an aborted job uses no attempt", "HISTORY 60000 ORDERBY k BATCH 3 BACKOFF 0 0 DEADLETTER 1 {jobs}.dead FILTER k a", `
 		ALL c => (1-0 2-0 3-0)
 		XQ.ABORT jobs 2

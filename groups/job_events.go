@@ -115,6 +115,14 @@ func (g *Group) Aborted(id streams.ID) bool {
 	return ok
 }
 
+// dropAborted removes the aborted entries of a queue that ends. Without their marks, a later queue would take them for running jobs.
+func (g *Group) dropAborted() {
+	for g.records != nil && g.records.aborted.rows > 0 {
+		first, _ := g.records.aborted.min()
+		g.Ack(first.id(idMs))
+	}
+}
+
 // refundBatch resets the delivery counts in the batch of an aborted entry, because the worker may abandon all of it. A batch
 // consists of first attempts.
 func (g *Group) refundBatch(aborted Pending) {

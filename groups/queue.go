@@ -95,6 +95,9 @@ func (g *Group) Policy() *Policy {
 // then apply the new order to the pending entries too.
 func (g *Group) SetPolicy(p Policy) {
 	was := g.Policy()
+	if !p.Queue() {
+		g.dropAborted()
+	}
 	if !p.sortsLike(was) {
 		g.subs.discard()
 		if _, sorts := p.SortedBy(); sorts {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing/synctest"
@@ -128,7 +129,7 @@ func (q *jobQueue) wrongOfPending(j *job, got map[string]any, row *pendingRow, s
 		want["state"], want["consumer"] = "running", row.owner
 	case !stored:
 		return differingField(got, map[string]any{"state": "unknown"})
-	case j.parked:
+	case j.parked, j.fatal && row.owner == "" && row.deliveries == math.MaxInt64:
 		want["state"] = "parked"
 	case row.owner != "" || row.deliveries > 0:
 		want["state"], want["due"] = "retrying", got["due"]

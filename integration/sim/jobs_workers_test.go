@@ -68,7 +68,7 @@ func (q *jobQueue) acknowledge(j *job) {
 	}
 	j.holder = nil
 	if q.do("%s", line) == int64(1) {
-		q.require(!j.cancelled || !q.rules.queue, "%v is acknowledged after an abort", j)
+		q.require(!j.cancelled, "%v is acknowledged after an abort", j)
 		q.finish(j, jobOutcome{state: "done", at: time.Now(), result: result})
 	}
 }
