@@ -64,6 +64,17 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.NACK jobs g c FATAL IDS 1 1
 		XQ.SET jobs GROUP g ACKWAIT 1000
 		J 1 => "parked"`},
+	{"the mark of a permanent failure is no number of attempts", "", `
+		R c
+		XCLAIM jobs g c 0 1 RETRYCOUNT 9223372036854775807
+		XQ.NACK jobs g c SILENT IDS 1 1
+		J 1 => "attempts", nil`},
+	{"each attempt that a takeover ends has an error", "EXCLUSIVE", `
+		ALL c
+		XQ.ALTER jobs GROUP g ORDERBY k
+		PASS 1000
+		R d
+		J 2 => "error", "timed out`},
 	{"a seek and a filter", "HISTORY 60000 FAIRBY k FILTER k a", `
 		R c
 		XACK jobs g 1

@@ -50,6 +50,7 @@ func (st *Step) acquire(consumer ConsumerID) {
 			r.g.Put(r.timedOut(first, now))
 		}
 		if r.owner != NoOwner {
+			st.recordTimeouts(r.owner) // of entries from before ORDERBY, whose attempts count too
 			r.g.ReleaseConsumer(r.owner)
 		}
 		r.owner = consumer

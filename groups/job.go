@@ -111,9 +111,12 @@ func (d *detail) optionalText() *string {
 	return new(d.text)
 }
 
+// countsAttempts reports whether no permanent failure has replaced the delivery count. A later release may have decremented it.
+func (p Pending) countsAttempts() bool { return p.Count < math.MaxInt64/2 }
+
 // attempts returns Job.Attempts. A permanent failure has replaced the delivery count.
 func (g *Group) attempts(p Pending) int64 {
-	if p.Count != math.MaxInt64 {
+	if p.countsAttempts() {
 		return max(p.Count, 0)
 	}
 	if n := g.detailOf(p.ID).attempts; n > 0 {

@@ -1,8 +1,6 @@
 package groups
 
 import (
-	"math"
-
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -34,7 +32,7 @@ func (g *Group) RecordError(id streams.ID, text string) {
 	}
 	d := g.detailOf(id)
 	d.err = text
-	if p.Count != math.MaxInt64 {
+	if p.countsAttempts() {
 		d.attempts = max(p.Count, 0)
 	}
 	g.setDetail(d)

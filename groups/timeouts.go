@@ -1,5 +1,7 @@
 package groups
 
+import "github.com/millrace-io/millrace/streams"
+
 // timeouts tracks the deliveries that have outlasted AckWait. It is immutable, and only for
 // monitoring: it is not part of the replicated state, and snapshots omit it.
 //
@@ -29,6 +31,16 @@ func (st *Step) noteTimeout(p Pending) {
 	st.g.NoteTimeout(p, st.Now)
 	if st.Records {
 		st.g.RecordTimeout(p, st.Now)
+	}
+}
+
+// recordTimeouts calls RecordTimeout for all entries of a consumer.
+func (st *Step) recordTimeouts(consumer ConsumerID) {
+	if st.Records {
+		st.g.AscendOwner(consumer, streams.MinID, func(p Pending) bool {
+			st.g.RecordTimeout(p, st.Now)
+			return true
+		})
 	}
 }
 
