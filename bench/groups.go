@@ -94,7 +94,10 @@ func (j *job) drain(n, count int, settings ...string) ([]float64, error) {
 }
 
 // drainGroup is like drain for a group that exists, and has n entries to deliver.
-func drainGroup(j *job, n, count int) (float64, error) {
+func drainGroup(j *job, n, count int) (float64, error) { return drainLast(j, n, n, count) }
+
+// drainLast is like drainGroup in a stream of any length.
+func drainLast(j *job, n, length, count int) (float64, error) {
 	conns, err := load.DialMany(j.addr, consumers)
 	if err != nil {
 		return 0, err
@@ -115,7 +118,7 @@ func drainGroup(j *job, n, count int) (float64, error) {
 		}
 	}
 	return float64(n) / end.Sub(started).Seconds(), errors.Join(
-		j.onEach(func(at *job) error { return at.expectPending(0, j.key, group) }), j.expectOnEach(n, "XLEN", j.key))
+		j.onEach(func(at *job) error { return at.expectPending(0, j.key, group) }), j.expectOnEach(length, "XLEN", j.key))
 }
 
 // consume reads and acknowledges entries until none is left. It stores the time of the latest XACK reply in last.

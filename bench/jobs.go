@@ -42,6 +42,13 @@ func jobCases() (all []*testCase) {
 	add("waiters", "the same with HISTORY: 10,000 blocked XQ.JOB calls for other jobs of the stream / none", "entries/s", metric{minimum: 0.9}, recordJob.drainBesideWaiters)
 	add("lookup", "XQ.JOB for random jobs at depth 100: a million records / a thousand", "µs", metric{lower: true, limit: 2}, recordJob.lookup)
 	return append(all, &testCase{
+		name: "jobs/none", title: "8 consumers, COUNT 100: ACKWAIT alone", mode: always, peers: []kind{released}, fresh: true,
+		metrics: []metric{{unit: "entries/s", goal: 0.98}},
+		measure: func(j *job) ([]float64, error) {
+			rate, err := ruleJob{j}.drainWith(ackWait)
+			return []float64{rate}, err
+		},
+	}, &testCase{
 		name: "jobs/memory", title: "MEMORY USAGE for each of a million finished jobs without a result", mode: always, rounds: 1,
 		metrics: []metric{{unit: "bytes", lower: true, limit: 32}},
 		measure: func(j *job) ([]float64, error) { return recordJob{ruleJob{j}}.memory() },
@@ -113,6 +120,7 @@ func (j recordJob) drainBesideWaiters(baseline bool) (float64, error) {
 	if err := errors.Join(err, seekErr, j.fillValues(n, 1000)); err != nil {
 		return 0, err
 	}
+	length := awaited + n
 	if baseline {
 		awaited = 0
 	}
@@ -127,5 +135,5 @@ func (j recordJob) drainBesideWaiters(baseline bool) (float64, error) {
 	if err := errors.Join(err, j.awaitBlocked(awaited)); err != nil {
 		return 0, err
 	}
-	return drainGroup(j.job, n, 100)
+	return drainLast(j.job, n, length, 100)
 }
