@@ -81,7 +81,7 @@ func newJobWait() *cobra.Command {
 	})
 }
 
-const whyUnknown = "does not exist, was skipped, or has finished without a record (see millrace group set --history)"
+const whyUnknown = "does not exist, was skipped, or has no record: finished jobs and the names of due schedules need millrace group set --history"
 
 // outcomeError is the state of a job that is not done at the end of a wait.
 type outcomeError string

@@ -82,9 +82,13 @@ func shortFields(encoded json.RawMessage) string {
 	return ansi.Truncate(client.FormatFields(fields), 28, "…")
 }
 
-// shortError returns a cell with the last line of an error.
+// shortError returns a cell with the last line of an error that is not indented, as the frames of a stack trace are.
 func shortError(text display.Text) string {
-	lines := strings.TrimRight(string(text), "\r\n")
-	last := display.Text(lines[strings.LastIndexByte(lines, '\n')+1:])
-	return ansi.Truncate(last.String(), 38, "…")
+	var last string
+	for line := range strings.Lines(string(text)) {
+		if last == "" || !strings.ContainsAny(line[:1], " \t\r\n") {
+			last = strings.TrimRight(line, "\r\n")
+		}
+	}
+	return ansi.Truncate(display.Text(last).String(), 38, "…")
 }
