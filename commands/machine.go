@@ -129,7 +129,12 @@ func (m *Machine) ScriptReadPack() bool { return m.scriptRead }
 
 // SetLeaderSince sets when the partition's current leader was elected, in Unix ms. The timeouts of work queues start no earlier than
 // that, because consumers could not acknowledge entries during a preceding outage.
-func (m *Machine) SetLeaderSince(ms int64) { m.leaderSince = ms }
+func (m *Machine) SetLeaderSince(ms int64) {
+	if ms != m.leaderSince && m.jobs.Enabled() {
+		m.effects.All = true // jobs that had timed out are running again
+	}
+	m.leaderSince = ms
+}
 
 // AtLevel sets the feature level of subsequent log entries.
 func (m *Machine) AtLevel(level uint32) { m.level = level }

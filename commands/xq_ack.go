@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -56,9 +57,30 @@ func parseXQAck(args [][]byte) (ids [][]byte, err error) {
 	return ids, cmp.Or(checkIDs(ids), err)
 }
 
+// checkResultsFit rejects a result that would displace the whole history, and then be dropped too. s may be nil.
+func checkResultsFit(s *keyspace.StreamValue, args [][]byte) error {
+	if s == nil {
+		return nil
+	}
+	g := s.Group(args[2])
+	if g == nil || g.Policy().History == 0 {
+		return nil
+	}
+	limit := int(min(g.MaxResult(s.Shards()), maxResult))
+	for job := range slices.Chunk(args[3:], 2) {
+		if err := checkLength("result", job[1], limit); err != nil {
+			return fmt.Errorf("%w with this group's HISTORYBYTES: raise that, or use XACK", err)
+		}
+	}
+	return nil
+}
+
 func runXQAck(c *Call, ids [][]byte) error {
 	k, s, err := c.streamOrMiss(c.Args[1])
 	if err != nil {
+		return err
+	}
+	if err := checkResultsFit(s, c.Args); err != nil {
 		return err
 	}
 	var acked []streams.ID

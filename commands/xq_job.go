@@ -103,13 +103,12 @@ func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) group
 	if !o.byName {
 		return g.Job(s.Stream, o.id, c.Now, c.LeaderSince)
 	}
-	next := s.Scheduled().Get(string(o.name))
-	if id, ok := g.NamedJob(string(o.name)); ok && (next == nil || next.Every > 0 || next.Cron != nil) {
+	if id, ok := g.NamedJob(string(o.name)); ok {
 		if j := g.Job(s.Stream, id, c.Now, c.LeaderSince); j.State != groups.JobUnknown {
 			return j
 		}
 	}
-	if next != nil {
+	if next := s.Scheduled().Get(string(o.name)); next != nil {
 		return groups.Job{State: groups.JobScheduled, Due: next.At}
 	}
 	return groups.Job{Attempts: -1}

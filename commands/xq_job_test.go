@@ -173,6 +173,8 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.ACK jobs g 3 ` + strings.Repeat("r", 300) + `
 		PASS 1
 		XQ.ACK jobs g 2 ` + strings.Repeat("r", 300) + `
+		XQ.ACK jobs g 4 ` + strings.Repeat("r", 909) + ` => the limit is 908 with this group's HISTORYBYTES
+		J 4 => "running"
 		J 1 => "kept"
 		J 2 => "done"
 		J 3 => "unknown"`},
@@ -193,7 +195,13 @@ var jobStories = []struct{ name, settings, lines string }{
 		ALL c
 		J NAME n => "running"
 		XQ.SCHEDULE jobs n IN 500 * k a
-		J NAME n => "scheduled"`},
+		J NAME n => "scheduled"
+		XQ.CANCEL jobs n
+		J NAME n => "unknown"
+		XQ.SCHEDULE jobs n IN 0 EVERY 5000 * k a
+		PASS 1
+		XQ.SCHEDULE jobs n IN 0 EVERY 5000 KEEPDUE * k a
+		J NAME n => "waiting"`},
 }
 
 func TestWhatHappenedToAJob(t *testing.T) {

@@ -220,6 +220,9 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 		if s == nil {
 			s = c.DB.PutStream(c.Args[1])
 		}
+		if old == nil || o.Every == 0 && o.Cron == nil {
+			forgetName(s, o.Name)
+		}
 		s.Schedule(o.replacing(old, c.Now))
 		c.DB.Touch(k)
 	}

@@ -78,3 +78,10 @@ func (g *Group) NamedJob(name string) (id streams.ID, ok bool) {
 	}
 	return trees.OfMap(g.records.names.byName).Get(name)
 }
+
+// ForgetName reverses NameJob.
+func (g *Group) ForgetName(name string) {
+	if id, ok := g.NamedJob(name); ok {
+		g.records.names.delete(id)
+	}
+}

@@ -215,8 +215,15 @@ func (g *Group) dropOldestRecord() {
 
 // In the methods below, shards is the number of groups that divide Policy.HistoryBytes: 1, except in a topic.
 
-func (g *Group) recordsExceedLimit(shards int) bool {
-	return g.records.size() > cmp.Or(g.Policy().HistoryBytes, DefaultHistoryBytes)/int64(shards)
+func (g *Group) recordsLimit(shards int) int64 {
+	return cmp.Or(g.Policy().HistoryBytes, DefaultHistoryBytes) / int64(shards)
+}
+
+func (g *Group) recordsExceedLimit(shards int) bool { return g.records.size() > g.recordsLimit(shards) }
+
+// MaxResult returns the size of the longest result that the history can hold.
+func (g *Group) MaxResult(shards int) int64 {
+	return max(g.recordsLimit(shards)-finishedBytes-detailBytes, 0)
 }
 
 // LimitRecords makes space for the records that were added since its last call. Call it after each command.

@@ -18,13 +18,14 @@ func (st *State) ObserveJobs(o *JobObserver) { st.jobs = o }
 // ReportJobs enables the observer for good. Readers of the state may call it.
 func (st *State) ReportJobs() { st.jobs.enabled.Store(true) }
 
-func (st *State) reportsJobs() bool { return st.jobs != nil && st.jobs.enabled.Load() }
+// Enabled reports whether ReportJobs was called. o may be nil.
+func (o *JobObserver) Enabled() bool { return o != nil && o.enabled.Load() }
 
 // JobsChanged implements groups.Observer. A command calls it after it has deleted an entry other than by a trim.
 func (s *StreamValue) JobsChanged(from, to streams.ID) { s.db.jobsChanged(s.name, from, to) }
 
 func (d *DB) jobsChanged(stream string, from, to streams.ID) {
-	if d.state.reportsJobs() {
+	if d.state.jobs.Enabled() {
 		d.state.jobs.Changed(d.index, stream, from, to)
 	}
 }

@@ -84,7 +84,7 @@ func (st *State) noteStream(s *StreamValue) {
 func (st *State) noteGroup(s *StreamValue, g *heldGroup) {
 	if !g.noted {
 		g.noted = true
-		if st.reportsJobs() {
+		if st.jobs.Enabled() {
 			g.group.Observe(s)
 		}
 		st.changes = append(st.changes, change{stream: s, group: g})
