@@ -50,9 +50,9 @@ func (q *jobQueue) resume(err error) {
 	q.conn = q.connect()
 }
 
-// noteElection watches the nodes' logs, because a cluster also moves leaders by itself.
+// noteElection watches the nodes' logs, because a cluster also moves leaders by itself. A failed attempt interrupts writes too.
 func (q *jobQueue) noteElection(line []byte) {
-	if bytes.Contains(line, []byte("became partition leader")) {
+	if bytes.Contains(line, []byte("became partition leader")) || bytes.Contains(line, []byte("raft-transfer-failed")) {
 		q.elected.Store(true)
 	}
 }

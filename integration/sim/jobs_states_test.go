@@ -98,6 +98,7 @@ func (q *jobQueue) checkStates(jobs ...*job) {
 	rows, stored := q.pendingRows(), q.stored()
 	for _, j := range jobs {
 		got := fieldsOf(q.query("XQ.JOB jobs g " + j.id.String()))
+		synctest.Wait() // for noteElection
 		wrong := q.wrongField(j, got, rows[j], slices.Contains(stored, j))
 		q.require(wrong == "", "%v has the wrong %s: %v\npending: %+v\nobserved: %+v", j, wrong, got, rows[j], *j)
 		j.state, j.stateEpoch = got["state"].(string), q.epoch
@@ -123,7 +124,7 @@ func (q *jobQueue) wrongField(j *job, got map[string]any, row *pendingRow, store
 func (q *jobQueue) wrongOfPending(j *job, got map[string]any, row *pendingRow, stored bool) string {
 	want := map[string]any{"attempts": row.deliveries, "error": got["error"], "progress": j.reports.progress}
 	mustRun := time.Since(row.since) < ackWait-replySlack
-	mayRun := min(time.Since(row.since), time.Since(q.tookOver)) < ackWait+replySlack
+	mayRun := min(time.Since(row.since), time.Since(q.tookOver)) < ackWait+replySlack || q.elected.Load() // during this check
 	switch {
 	case row.owner != "" && (mustRun || mayRun && got["state"] == "running"):
 		want["state"], want["consumer"] = "running", row.owner
