@@ -22,12 +22,9 @@ const maxAwaited = 18_000
 
 func jobCases() (all []*testCase) {
 	add := func(name, title, unit string, goal metric, measure func(j recordJob, baseline bool) (float64, error)) {
-		goal.unit = "x"
-		all = append(all, &testCase{
-			name: "jobs/" + name, title: title, mode: always,
-			metrics: []metric{goal, {name: "baseline", unit: unit}},
-			measure: againstBaseline(func(j *job, baseline bool) (float64, error) { return measure(recordJob{ruleJob{j}}, baseline) }),
-		})
+		all = append(all, ratioCase("jobs/"+name, title, unit, goal, func(j ruleJob, baseline bool) (float64, error) {
+			return measure(recordJob{j}, baseline)
+		}))
 	}
 	drain := func(settings string) func(recordJob, bool) (float64, error) {
 		return func(j recordJob, baseline bool) (float64, error) {

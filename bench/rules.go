@@ -23,12 +23,7 @@ const ackWait = "ACKWAIT 600000 "
 // ruleCases measure each delivery rule relative to a baseline in the same round.
 func ruleCases() (all []*testCase) {
 	add := func(name, title, unit string, goal metric, measure func(j ruleJob, baseline bool) (float64, error)) {
-		goal.unit = "x"
-		all = append(all, &testCase{
-			name: "rules/" + name, title: title, mode: always,
-			metrics: []metric{goal, {name: "baseline", unit: unit}},
-			measure: againstBaseline(func(j *job, baseline bool) (float64, error) { return measure(ruleJob{j}, baseline) }),
-		})
+		all = append(all, ratioCase("rules/"+name, title, unit, goal, measure))
 	}
 	drain := func(common, rule string) func(ruleJob, bool) (float64, error) {
 		return func(j ruleJob, baseline bool) (float64, error) {
@@ -48,6 +43,16 @@ func ruleCases() (all []*testCase) {
 	}
 	add("quiet", "FAIRBY: median delay of a quiet value behind a backlog of 5 million / with none", "ms", metric{lower: true, limit: 2}, ruleJob.quietDelay)
 	return all
+}
+
+// ratioCase compares a variant with its baseline, which is measured in unit.
+func ratioCase(name, title, unit string, goal metric, measure func(j ruleJob, baseline bool) (float64, error)) *testCase {
+	goal.unit = "x"
+	return &testCase{
+		name: name, title: title, mode: always,
+		metrics: []metric{goal, {name: "baseline", unit: unit}},
+		measure: againstBaseline(func(j *job, baseline bool) (float64, error) { return measure(ruleJob{j}, baseline) }),
+	}
 }
 
 // againstBaseline returns a measurement of two values: the ratio of a variant to its baseline, and the baseline. They take turns in
