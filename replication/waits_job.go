@@ -1,6 +1,10 @@
 package replication
 
-import "github.com/millrace-io/millrace/internal/state/blocking"
+import (
+	"bytes"
+
+	"github.com/millrace-io/millrace/internal/state/blocking"
+)
 
 // A waiter with a blocking.JobWait is never reserved. Its disk reads run on views, in goroutines of their own.
 
@@ -39,16 +43,35 @@ func (w *waits) verifyLater(wt *waiter, want *blocking.Wait) {
 func (w *waits) verify(wt *waiter) {
 	w.long <- struct{}{}
 	defer func() { <-w.long }()
-	w.mu.Lock()
-	wt.unverified = false
-	ended := wt.request == nil
-	w.mu.Unlock()
-	if ended {
+	r := w.beginVerify(wt)
+	if r == nil {
 		return
 	}
-	if reply := w.host.pollLong(w.copyOfRetry(wt)); len(reply) > 0 && w.answer(wt, reply) == answered {
+	if reply := w.host.pollLong(r); len(reply) > 0 && w.answer(wt, reply) == answered {
 		w.host.flush()
 	}
+}
+
+// beginVerify returns the waiter's read, or nil if the wait has ended. The read shares no memory with the
+// client's request, which is reused as soon as the wait ends.
+func (w *waits) beginVerify(wt *waiter) *Request {
+	w.polling.Lock()
+	defer w.polling.Unlock()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	wt.unverified = false
+	if wt.request == nil {
+		return nil
+	}
+	of := &wt.again
+	r := &Request{
+		Op: of.Op, DB: of.DB, SlotsVersion: of.SlotsVersion, Proto: of.Proto, Kind: Read, Woken: true,
+		Note: bytes.Clone(of.Note), To: discarded{},
+	}
+	for _, arg := range of.Args {
+		r.Args = append(r.Args, bytes.Clone(arg))
+	}
+	return r
 }
 
 func (w *waits) copyOfRetry(wt *waiter) *Request {
