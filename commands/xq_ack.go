@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -57,20 +58,29 @@ func parseXQAck(args [][]byte) (ids [][]byte, err error) {
 	return ids, cmp.Or(checkIDs(ids), err)
 }
 
+// LongestResult returns the length of the longest result in the arguments of XQ.ACK.
+func LongestResult(args [][]byte) (longest uint64) {
+	for i := 4; i < len(args); i += 2 {
+		longest = max(longest, uint64(len(args[i])))
+	}
+	return longest
+}
+
 // checkResultsFit rejects a result that would displace the whole history, and then be dropped too. s may be nil.
-func checkResultsFit(s *keyspace.StreamValue, args [][]byte) error {
+func checkResultsFit(c *Call, s *keyspace.StreamValue) error {
 	if s == nil {
 		return nil
 	}
-	g := s.Group(args[2])
+	g := s.Group(c.Args[2])
 	if g == nil || g.Policy().History == 0 {
 		return nil
 	}
-	limit := int(min(g.MaxResult(s.Shards()), maxResult))
-	for job := range slices.Chunk(args[3:], 2) {
-		if err := checkLength("result", job[1], limit); err != nil {
-			return fmt.Errorf("%w with this group's HISTORYBYTES: raise that, or use XACK", err)
-		}
+	longest := LongestResult(c.Args)
+	if s.Shard() != nil {
+		longest = max(longest, topic.ParseNote(c.Note).Longest)
+	}
+	if limit := g.MaxResult(s.Shards()); longest > uint64(limit) {
+		return fmt.Errorf("ERR the result has %d bytes; the limit is %d with this group's HISTORYBYTES: raise that, or use XACK", longest, limit)
 	}
 	return nil
 }
@@ -80,7 +90,7 @@ func runXQAck(c *Call, ids [][]byte) error {
 	if err != nil {
 		return err
 	}
-	if err := checkResultsFit(s, c.Args); err != nil {
+	if err := checkResultsFit(c, s); err != nil {
 		return err
 	}
 	var acked []streams.ID

@@ -28,6 +28,9 @@ func TestTopicRecordsItsJobs(t *testing.T) {
 			XQ.TOUCH t g c IDS 1 #0 PROGRESS @x => the progress has 1025 bytes
 			XQ.ACK t g #0 fine #1 `+strings.Repeat("@", 65)+` => the limit is 65536
 			XQ.ACK t g #0 fine #1 => each ID needs a result
+			XQ.ALTER t GROUP g HISTORYBYTES 4096
+			XQ.ACK t g #0 fine #1 @@@@ #2 fine #3 fine => with this group's HISTORYBYTES
+			XQ.ALTER t GROUP g UNSET HISTORYBYTES
 			MULTI
 			XQ.TOUCH t g c IDS 1 #0 PROGRESS half
 			XQ.JOB t g #0

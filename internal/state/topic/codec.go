@@ -156,21 +156,20 @@ func readRoster(r *decode.Reader) Roster {
 	return Roster{readString(r), readString(r), readList(r, func(r *decode.Reader) Member { return Member{readString(r), r.Varint()} })}
 }
 
-// Note accompanies a request that a router has resolved. It is logged as five numbers, without trailing zeros.
+// Note accompanies a request that a router has resolved. It is logged as six numbers, without trailing zeros.
 type Note struct {
 	ID     ID         // the topic of the request's keys; 0 for a command that is not for shards
 	Second ID         // if not 0, the topic of the second key
 	Last   streams.ID // if not 0-0, the last pending entry that XREADGROUP may return
 	// Follows means that the client's reply may have entries of another request.
 	Follows bool
+	// Longest is the length of the longest result in the client's XQ.ACK, so that all shards reject it or none.
+	Longest uint64
 }
 
 // Encode returns the logged form of the note, which is not empty.
 func (n Note) Encode() []byte {
-	b := appendNumbers(nil, uint64(n.ID), uint64(n.Second), n.Last.Ms, n.Last.Seq)
-	if n.Follows {
-		b = appendNumbers(b, 1)
-	}
+	b := appendNumbers(nil, uint64(n.ID), uint64(n.Second), n.Last.Ms, n.Last.Seq, bit(n.Follows), n.Longest)
 	for len(b) > 1 && b[len(b)-1] == 0 {
 		b = b[:len(b)-1]
 	}
@@ -180,7 +179,7 @@ func (n Note) Encode() []byte {
 // ParseNote is the inverse of Note.Encode.
 func ParseNote(b []byte) Note {
 	r := decode.Reader{Rest: b}
-	return Note{ID(r.Uvarint()), ID(r.Uvarint()), readID(&r), r.Uvarint() != 0}
+	return Note{ID(r.Uvarint()), ID(r.Uvarint()), readID(&r), r.Uvarint() != 0, r.Uvarint()}
 }
 
 // Status is what a router learns about a shard. It is sent between nodes as seven numbers.

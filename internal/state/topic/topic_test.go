@@ -70,6 +70,7 @@ func TestGoldenEncodings(t *testing.T) {
 		"0300000170":       topic.Backlog{Flows: 3, Prioritized: true, PriorityBy: "p"}.AppendTo(nil),
 		"030100":           topic.Backlog{Flows: 3, Fair: true}.AppendTo(nil),
 		"070008":           note.Encode(),
+		"070000000009":     topic.Note{ID: 7, Longest: 9}.Encode(),
 		"00":               topic.Note{}.Encode(),
 		"01020304050607":   status.AppendTo(nil),
 	} {

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/routing/topics/merge"
 	"github.com/millrace-io/millrace/server/routing/topics/plan"
 	"github.com/millrace-io/millrace/streams"
@@ -43,6 +44,12 @@ func splitByID(c *call) (parts []*part, named merge.Named) {
 	for i, owner := range owners {
 		q := &parts[owner].req
 		q.Args = append(q.Args, c.args[list.First+i*list.Step:][:list.Step]...)
+	}
+	if c.cmd.Name == "xq.ack" {
+		note := topic.Note{ID: t.ID, Longest: commands.LongestResult(c.args)}.Encode()
+		for _, p := range parts {
+			p.req.Note = note
+		}
 	}
 	for i, p := range parts {
 		if i > 0 && c.cmd.Name == "xclaim" {
