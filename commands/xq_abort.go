@@ -82,10 +82,10 @@ func quietXQAbort(c *Call, ids []streams.ID) bool {
 	return known && !slices.ContainsFunc(ids, func(id streams.ID) bool { return unfinishedIn(c, s, id) != nil })
 }
 
-// abortedInFlight reports whether a worker of any group still has a job that was canceled.
-func abortedInFlight(s *keyspace.StreamValue, id streams.ID) (found bool) {
+// wasCancelled reports whether any group knows that a job was canceled.
+func wasCancelled(c *Call, s *keyspace.StreamValue, id streams.ID) (found bool) {
 	s.EachGroup(func(_ string, g *groups.Group) bool {
-		found = g.Aborted(id)
+		found = g.Cancelled(id, c.Now)
 		return !found
 	})
 	return found

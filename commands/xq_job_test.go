@@ -118,6 +118,31 @@ var jobStories = []struct{ name, settings, lines string }{
 		J 4 => "cancelled"
 		J 5 => "cancelled", "attempts", 0
 		XQ.JOB jobs plain 1 => not a work queue`},
+	{"a redrive does not undo an abort", "HISTORY 60000", `
+		XQ.SET jobs MAXLEN 0 ACKED
+		XGROUP CREATE jobs h 0
+		XQ.SET jobs GROUP h ACKWAIT 1000 DEADLETTER 1 {jobs}.dead
+		XREADGROUP GROUP h c COUNT 2 STREAMS jobs >
+		XQ.NACK jobs h c FAIL IDS 2 1 2 => [2, 2]
+		XQ.ABORT jobs 1 => [1]
+		XQ.REDRIVE {jobs}.dead jobs h - + => "0-0", 1]
+		XLEN {jobs}.dead => 1
+		J 1 => "cancelled"
+		R c => 2-0`},
+	{"a deleted consumer has started only the first job of a batch", "ORDERBY k BATCH 3", `
+		ALL c
+		XGROUP DELCONSUMER jobs g c
+		J 1 => "error", "abandoned
+		J 2 => "waiting", "attempts", 0
+		J 4 => "error", "abandoned`},
+	{"a deleted exclusive consumer has started only its first job", "EXCLUSIVE", `
+		R c
+		PASS 10
+		ALL c
+		XGROUP DELCONSUMER jobs g c
+		J 1 => "error", "abandoned
+		J 2 => "waiting", "attempts", 0
+		J 4 => "waiting", "attempts", 0`},
 	{"an aborted job blocks its value for ACKWAIT", "ORDERBY k DEADLETTER 1 {jobs}.dead", `
 		ALL c => (1-0 4-0)
 		XACK jobs g 4

@@ -144,11 +144,11 @@ func (r *redrive) find(deadStream *keyspace.StreamValue, key, group []byte) (fou
 
 // redriveEntry makes a dead-lettered entry deliverable in its group again, as if it had never been delivered. An entry that is no
 // longer in the stream is added again: under its old ID if retention will keep it until the group acknowledges it, and otherwise as a
-// new entry. redriveEntry returns false if the stream has exhausted its IDs, the group would skip the new entry, or a worker still has
-// the job after XQ.ABORT.
+// new entry. redriveEntry returns false if the stream has exhausted its IDs, the group would skip the new entry, or the job was
+// canceled.
 func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space *redriveSpace) (bool, error) {
 	s, checks := space.s, c.Level >= feature.RedriveLimits
-	if abortedInFlight(s, l.id) {
+	if wasCancelled(c, s, l.id) {
 		return false, nil
 	}
 	if c.Level >= feature.RedriveReinserts && !s.Has(l.id) && canReinsert(s, l.id) {

@@ -113,6 +113,11 @@ func (g *Group) Aborted(id streams.ID) bool {
 	return ok
 }
 
+// Cancelled reports whether the group still knows that a job was canceled.
+func (g *Group) Cancelled(id streams.ID, now int64) bool {
+	return g.Aborted(id) || g.finishedJob(id, now).State == JobCancelled
+}
+
 // dropAborted removes the aborted entries of a queue that ends. Without their marks, a later queue would take them for running jobs.
 func (g *Group) dropAborted() {
 	for g.records != nil && g.records.aborted.rows > 0 {

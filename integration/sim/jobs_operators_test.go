@@ -143,6 +143,11 @@ func (q *jobQueue) redrive() {
 	if len(q.dead) == 0 {
 		return
 	}
+	for _, id := range slices.Sorted(maps.Keys(q.dead)) {
+		if j := q.dead[id]; j.cancelled {
+			q.checkStates(j)
+		}
+	}
 	reply, err := q.try(fmt.Sprint("XQ.REDRIVE {jobs}.dead jobs g - + COUNT ", oneOf(q, 2, 100)))
 	q.require(err == nil || strings.HasPrefix(err.Error(), "FULL"), "the redrive failed")
 	moved := maps.Clone(q.dead)
@@ -161,6 +166,7 @@ func (q *jobQueue) redrive() {
 	}
 	for _, id := range slices.Sorted(maps.Keys(moved)) {
 		j := moved[id]
+		q.require(j.state != "cancelled" || j.stateEpoch != q.epoch || j.droppable, "%v is redriven after an abort", j)
 		delete(q.dead, id)
 		ids := appended[j.fields["n"]]
 		if len(ids) == 0 {
