@@ -54,8 +54,9 @@ type Call struct {
 	// Now is the timestamp of the log entry, or the partition's clock for a read, in Unix milliseconds. It is constant during a
 	// command.
 	Now int64
-	// LeaderSince is when the partition's current leader was elected, in Unix ms; see Machine.SetLeaderSince.
+	// LeaderSince is when the partition's current leader was elected, in Unix ms; see Machine.SetTenure.
 	LeaderSince int64
+	tenureEnded bool
 	// Level is the feature level of the log. A command must behave exactly as it did in the release that introduced this level.
 	// Otherwise replicas that run different versions would diverge.
 	Level  uint32

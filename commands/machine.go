@@ -35,7 +35,8 @@ type Machine struct {
 	effects      Effects
 	time         int64
 	index        uint64
-	leaderSince  int64             // see SetLeaderSince
+	leaderSince  int64 // see SetTenure
+	tenureEnded  bool
 	warned       int64             // when the last warning about a failure to dead-letter entries was logged
 	warnedCron   int64             // likewise for a cron rule that could not be evaluated
 	silent       bool              // suppresses server logging while an internal command runs on another replica or in a replay
@@ -127,13 +128,13 @@ func (m *Machine) Begin(index uint64, timeMs int64) {
 // ScriptReadPack reports whether a script of the current log entry has begun to read cold entries.
 func (m *Machine) ScriptReadPack() bool { return m.scriptRead }
 
-// SetLeaderSince sets when the partition's current leader was elected, in Unix ms. The timeouts of work queues start no earlier than
-// that, because consumers could not acknowledge entries during a preceding outage.
-func (m *Machine) SetLeaderSince(ms int64) {
-	if ms != m.leaderSince && m.jobs.Enabled() {
+// SetTenure sets when the partition's current leader was elected, in Unix ms. The timeouts of work queues start no earlier than
+// that, because consumers could not acknowledge entries during a preceding outage. ended means that the next write restarts them.
+func (m *Machine) SetTenure(since int64, ended bool) {
+	if (since != m.leaderSince || ended != m.tenureEnded) && m.jobs.Enabled() {
 		m.effects.All = true // jobs that had timed out are running again
 	}
-	m.leaderSince = ms
+	m.leaderSince, m.tenureEnded = since, ended
 }
 
 // AtLevel sets the feature level of subsequent log entries.
@@ -175,7 +176,8 @@ func (m *Machine) prepare(c *Call, r Request, now int64, out []byte) {
 	m.reset(c, r, now, out)
 	c.State, c.DB = m.state, m.state.DB(r.DBIndex)
 	c.slots, c.sharding = m.slots, m.state.Sharding()
-	c.LeaderSince, c.Level, c.Limits = m.leaderSince, m.level, m.limits()
+	c.LeaderSince, c.tenureEnded = m.leaderSince, m.tenureEnded
+	c.Level, c.Limits = m.level, m.limits()
 }
 
 // reset sets the fields of c that do not depend on the log position. Reads on snapshot views call it concurrently with Apply, so it
@@ -316,7 +318,7 @@ func (m *Machine) Quiet(r Request, now int64) bool {
 
 // View returns a point-in-time view of the state, which can be read while the state changes.
 func (m *Machine) View() *View {
-	return &View{m: m, state: m.state.View(), leaderSince: m.leaderSince, level: m.level, limits: m.limits()}
+	return &View{m: m, state: m.state.View(), leaderSince: m.leaderSince, tenureEnded: m.tenureEnded, level: m.level, limits: m.limits()}
 }
 
 // Restore replaces the state with the contents of a snapshot.
@@ -340,6 +342,7 @@ type View struct {
 
 	// The machine's values at the time when the view was taken.
 	leaderSince int64
+	tenureEnded bool
 	level       uint32
 	limits      streams.Limits
 }
@@ -369,7 +372,8 @@ func (v *View) Read(r Request, now int64, send func(part []byte) bool) []byte {
 	c := v.m.readers.Get().(*Call)
 	defer v.m.readers.Put(c)
 	v.m.reset(c, r, now, nil)
-	c.LeaderSince, c.Level, c.Limits = v.leaderSince, v.level, v.limits
+	c.LeaderSince, c.tenureEnded = v.leaderSince, v.tenureEnded
+	c.Level, c.Limits = v.level, v.limits
 	c.slots, c.sharding = v.Assignment().Range, v.state.Sharding()
 	c.DB, c.skipsExpired, c.unbounded = v.state.DB(r.DBIndex), true, true
 	if r.Command.Scripts {

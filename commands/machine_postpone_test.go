@@ -94,7 +94,7 @@ func TestOutageOfTheSourceDoesNotCountAfterMigration(t *testing.T) {
 	m := newMigration(t, 5, 0, "")
 	m.source.now += 60_000
 	m.target.now += 60_000
-	m.source.machine.SetLeaderSince(m.source.now)
+	m.source.machine.SetTenure(m.source.now, false)
 	if _, migrated := m.redeliveries(0); migrated != 5 {
 		t.Errorf("redelivered after %d s, want 5", migrated)
 	}

@@ -22,7 +22,7 @@ func TestViewIsReadWhileTheMachineChanges(t *testing.T) {
 
 	got := make(chan string)
 	go func() { got <- string(view.Read(scan, a.now, nil)) }()
-	a.machine.SetLeaderSince(a.now)
+	a.machine.SetTenure(a.now, false)
 	a.machine.Clear()
 	if reply := <-got; reply != want {
 		t.Errorf("the view of level 2 replies %q, want %q", reply, want)

@@ -31,7 +31,7 @@ func TestIdleConsumersAndGroupsAreDeleted(t *testing.T) {
 	}
 	pass(59_000, 3, 2)
 	a.now += 100_000
-	a.machine.SetLeaderSince(a.now) // there was no leader
+	a.machine.SetTenure(a.now, false) // there was no leader
 	pass(59_000, 3, 2)
 	pass(1_000, 2, 2)
 	pass(130_000, 2, 2)

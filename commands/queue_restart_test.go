@@ -51,8 +51,8 @@ func TestQueuesAreDeterministicOverRestarts(t *testing.T) {
 		case 0:
 			r.now += int64(rng.IntN(100_000))
 		case 1:
-			r.machine.SetLeaderSince(r.now)
-			s.machine.SetLeaderSince(r.now)
+			r.machine.SetTenure(r.now, false)
+			s.machine.SetTenure(r.now, false)
 		case 2:
 			s.restart(t)
 		case 3: // make even short streams span several nodes

@@ -34,7 +34,7 @@ func (m *queueMachine) restore(t rapid.TB) {
 	}
 	machine := commands.NewMachine(m.table, 16, slog.New(slog.DiscardHandler))
 	machine.AtLevel(m.level)
-	machine.SetLeaderSince(m.led)
+	machine.SetTenure(m.led, false)
 	if err := machine.Restore(&s); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func (m *queueMachine) pass(ms int64) {
 func (m *queueMachine) outage(ms int64) {
 	m.now += ms
 	m.led = m.now
-	m.machine.SetLeaderSince(m.led)
+	m.machine.SetTenure(m.led, false)
 	runMaintenance(m.applier)
 }
 

@@ -224,8 +224,8 @@ func (w *ruleWalk) disturb(t *rapid.T) {
 		w.pausedUntil = 0
 	case 3:
 		w.began, w.replica.led = w.now, w.now
-		w.leader.machine.SetLeaderSince(w.now)
-		w.replica.machine.SetLeaderSince(w.now)
+		w.leader.machine.SetTenure(w.now, false)
+		w.replica.machine.SetTenure(w.now, false)
 	case 4:
 		w.do(t, "XGROUP DELCONSUMER s g a")
 		w.releaseAll("a")

@@ -205,7 +205,8 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 	n := &r.inner
 	*n = Call{} // as in Machine.reset, a literal with the fields would be built in a temporary and copied
 	n.Command, n.Args, n.DBIndex, n.Proto, n.InExec = cmd, args, r.db, r.proto, true
-	n.Now, n.LeaderSince, n.Level, n.Limits = c.Now, c.LeaderSince, c.Level, c.Limits
+	n.Now, n.Level, n.Limits = c.Now, c.Level, c.Limits
+	n.LeaderSince, n.tenureEnded = c.LeaderSince, c.tenureEnded
 	n.State, n.DB, n.slots, n.sharding = c.State, r.database(r.db), c.slots, c.sharding
 	n.Applying, n.skipsExpired, n.standalone, n.rules020 = c.Applying, c.skipsExpired, c.standalone, c.rules020
 	n.effects, n.interest, n.draws, n.drawn, n.scripts = c.effects, c.interest, c.draws, r.drawn, c.scripts

@@ -83,13 +83,12 @@ func runXQJob(c *Call, o jobQuery) error {
 	if !g.Policy().Queue() {
 		return errNotQueue
 	}
-	j, cold := o.findUnlessCold(c, s, g)
-	if o.block && !c.InExec && (cold || o.waitsFor(g, &j)) {
-		o.wait(c, &j, cold)
+	if o.block && !c.InExec && o.wait(c, s, g) {
 		return nil
 	}
-	if cold {
-		panic(wouldBlock{})
+	j := o.find(c, s, g)
+	if j.State == groups.JobRunning && c.tenureEnded && !o.block && !c.Applying && !c.skipsExpired {
+		return ErrExpired // on an idle partition, no other log entry would start ACKWAIT
 	}
 	c.Out = wire.AppendMap(c.Out, c.Proto, jobFields+1)
 	c.Out = appendJobFields(c.Out, c.Proto, g, &j)
@@ -100,11 +99,15 @@ func runXQJob(c *Call, o jobQuery) error {
 
 // find returns the job. A name selects the next occurrence of a repeating schedule only while its latest job is unknown.
 func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) groups.Job {
+	began := c.LeaderSince
+	if c.tenureEnded {
+		began = c.Now
+	}
 	if !o.byName {
-		return g.Job(s.Stream, o.id, c.Now, c.LeaderSince)
+		return g.Job(s.Stream, o.id, c.Now, began)
 	}
 	if id, ok := g.NamedJob(string(o.name)); ok {
-		if j := g.Job(s.Stream, id, c.Now, c.LeaderSince); j.State != groups.JobUnknown {
+		if j := g.Job(s.Stream, id, c.Now, began); j.State != groups.JobUnknown {
 			return j
 		}
 	}
@@ -114,6 +117,7 @@ func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) group
 	return groups.Job{Attempts: -1}
 }
 
+// jobRevision encodes the fields again, so that it does not depend on the client's protocol.
 func jobRevision(g *groups.Group, j *groups.Job) string {
 	return fmt.Sprintf("%016x", xxh3.Hash(appendJobFields(make([]byte, 0, 512), wire.RESP2, g, j)))
 }

@@ -13,8 +13,12 @@ func (o *jobQuery) waitsFor(g *groups.Group, j *groups.Job) bool {
 	return j.State.Active() && (!o.hasSince || string(o.since) == jobRevision(g, j))
 }
 
-// wait blocks the command. If cold is set, the job's state is not known yet.
-func (o *jobQuery) wait(c *Call, j *groups.Job, cold bool) {
+// wait blocks the command if the job is unchanged, or if its state depends on a cold entry.
+func (o *jobQuery) wait(c *Call, s *keyspace.StreamValue, g *groups.Group) (blocked bool) {
+	j, cold := o.findUnlessCold(c, s, g)
+	if !cold && !o.waitsFor(g, &j) {
+		return false
+	}
 	if c.State != nil {
 		c.State.ReportJobs()
 	}
@@ -25,6 +29,7 @@ func (o *jobQuery) wait(c *Call, j *groups.Job, cold bool) {
 	if w := c.Wait; j.Deadline != 0 { // nothing is logged when a job times out
 		w.Claim, w.PollAt, w.Member = true, j.Deadline, string(c.Args[3])+" "+string(o.since)
 	}
+	return true
 }
 
 func (o *jobQuery) findUnlessCold(c *Call, s *keyspace.StreamValue, g *groups.Group) (j groups.Job, cold bool) {

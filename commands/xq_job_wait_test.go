@@ -89,7 +89,7 @@ func TestOtherJobsWakeNoWaiter(t *testing.T) {
 func TestNewLeaderWakesTheWaitersForJobs(t *testing.T) {
 	m := queueWith(t, feature.Newest, "", "a")
 	m.wokenBy("XREADGROUP GROUP g c STREAMS jobs >")
-	m.machine.SetLeaderSince(m.now + 5000)
+	m.machine.SetTenure(m.now+5000, false)
 	if _, all := m.machine.Ready(); !all {
 		t.Error("the timeouts have restarted unnoticed")
 	}

@@ -24,7 +24,7 @@ type busywork struct {
 	applied uint64
 }
 
-func (*busywork) Begin(uint64, int64, int64)       {}
+func (*busywork) Begin(uint64, int64)              {}
 func (*busywork) Ready() ([]blocking.Signal, bool) { return nil, false }
 func (*busywork) NextUpkeep(bool) int64            { return 0 }
 func (*busywork) View() View                       { return nil }

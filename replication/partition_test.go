@@ -72,8 +72,10 @@ type lists struct {
 	restored int   // how often a snapshot has replaced the state
 }
 
-func (l *lists) Begin(index uint64, now, led int64) {
-	l.index, l.now, l.led = index, now, led
+func (l *lists) SetTenure(since int64, _ bool) { l.led = since }
+
+func (l *lists) Begin(index uint64, now int64) {
+	l.index, l.now = index, now
 	l.entries++
 }
 

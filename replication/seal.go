@@ -88,7 +88,8 @@ func (a *application) runSeal(r *Request) (done bool) {
 // new leader.
 func (s *state) enterSealedLocked(index uint64) {
 	if s.keyed != nil {
-		s.keyed.Begin(index, s.time, s.tenure.since)
+		s.reportTenureLocked()
+		s.keyed.Begin(index, s.time)
 	}
 }
 

@@ -24,6 +24,7 @@ type state struct {
 	machine StateMachine
 	// The optional interfaces of machine, each nil if it is not implemented.
 	keyed       Keyed
+	tenured     Tenured
 	maintainer  Maintainer
 	versioned   Versioned
 	prefetching Prefetching
@@ -59,6 +60,7 @@ type state struct {
 func (s *state) init(sm StateMachine, clock *Clock, knows uint32, logger *slog.Logger) {
 	s.machine, s.clock, s.logger, s.level.known = sm, clock, logger, knows
 	s.keyed, _ = sm.(Keyed)
+	s.tenured, _ = sm.(Tenured)
 	s.maintainer, _ = sm.(Maintainer)
 	s.versioned, _ = sm.(Versioned)
 	s.prefetching, _ = sm.(Prefetching)
@@ -173,11 +175,18 @@ func (s *state) enterLocked(l *raft.Log, e *entry.Reader, exported int64) {
 	case s.importRestartsTenure(e, exported), timed && l.Term != s.tenure.term && level > feature.First:
 		s.tenure = tenure{l.Term, s.time}
 	}
+	s.reportTenureLocked()
 	if s.keyed != nil {
-		s.keyed.Begin(l.Index, s.time, s.tenure.since)
+		s.keyed.Begin(l.Index, s.time)
 	}
 	if jump > 0 {
 		s.sharing.ClockJumped(jump)
+	}
+}
+
+func (s *state) reportTenureLocked() {
+	if s.tenured != nil {
+		s.tenured.SetTenure(s.tenure.since, s.tenure.term == 0 && s.level.applied.Load() > feature.First)
 	}
 }
 

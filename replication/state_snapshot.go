@@ -211,6 +211,7 @@ func (s *state) restoreHead(kind uint8, body []byte) error {
 	if r.Failed {
 		return errors.New("cannot decode the first section")
 	}
+	s.reportTenureLocked()
 	return nil
 }
 

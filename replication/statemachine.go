@@ -29,9 +29,8 @@ type StateMachine interface {
 // Keyed is a StateMachine with keys: requests can wait for keys and watch them, and each entry has a time.
 // Begin and Ready are called like Apply, the other methods like Read.
 type Keyed interface {
-	// Begin is called before the requests of an entry run, with the entry's index and its time in Unix ms. ledSince is the time since
-	// which one node has been the leader, and reachable, without interruption. It is 0 while the log is at feature.First.
-	Begin(index uint64, timeMs, ledSince int64)
+	// Begin is called before the requests of an entry run, with the entry's index and its time in Unix ms.
+	Begin(index uint64, timeMs int64)
 	// Ready returns the keys that have changed since the last call, whose waiters should be polled. If all is true, the waiters of
 	// every key should be.
 	Ready() (keys []blocking.Signal, all bool)
@@ -43,6 +42,13 @@ type Keyed interface {
 	Wakes(r *Request, to []blocking.Wake) []blocking.Wake
 	// Has returns how many elements are available to pop at a key.
 	Has(k blocking.Key) blocking.Wake
+}
+
+// Tenured is a StateMachine whose timeouts restart after an outage.
+type Tenured interface {
+	// SetTenure is called before each entry, and when a snapshot is restored. One node has been the leader, and reachable, without
+	// interruption since the given time, which is 0 at feature.First. ended means that the next entry with a time begins a new tenure.
+	SetTenure(since int64, ended bool)
 }
 
 // Admitting is a StateMachine that can reject a transaction before any of its commands runs.

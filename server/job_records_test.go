@@ -99,3 +99,26 @@ func TestImportChecksTheLevelOfJobRecordsFirst(t *testing.T) {
 		wantMentions(t, key, err, "millrace cluster upgrade", "nothing was imported")
 	}
 }
+
+func TestAckWaitOfAJobRestartsWithTheCluster(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		inVirtualTime(t, func(t *testing.T) {
+			c := newClockCluster(t, nodes)
+			c.start()
+			c.nodes[0].expect(t, `
+				XGROUP CREATE a g 0 MKSTREAM
+				XQ.SET a GROUP g ACKWAIT 60000
+				XADD a 1 k v
+				XREADGROUP GROUP g c STREAMS a >`)
+			time.Sleep(30 * time.Second)
+			c.crash()
+			time.Sleep(time.Minute)
+			c.start()
+			for _, n := range c.nodes {
+				n.expect(t, "XQ.JOB a g 1 BLOCK 1 => running\nXQ.JOB a g 1 => running")
+			}
+			time.Sleep(2 * time.Minute)
+			c.nodes[0].expect(t, "XQ.JOB a g 1 => retrying\nXADD a 2 k v\nXQ.JOB a g 1 => retrying")
+		})
+	}
+}

@@ -17,7 +17,7 @@ type list struct {
 	changed bool
 }
 
-func (l *list) Begin(uint64, int64, int64) {}
+func (l *list) Begin(uint64, int64) {}
 func (l *list) Apply(r *replication.Request, _ uint32, out []byte) ([]byte, *blocking.Wait) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -51,9 +51,8 @@ func (s *stateMachine) recordSize(bytes int64) {
 	}
 }
 
-func (s *stateMachine) Begin(index uint64, timeMs, ledSince int64) {
+func (s *stateMachine) Begin(index uint64, timeMs int64) {
 	s.Commands.Begin(index, timeMs)
-	s.Commands.SetLeaderSince(ledSince)
 	s.recordSize(s.Commands.State().Memory())
 	s.laps.Start()
 	s.entry.Start()

@@ -103,9 +103,9 @@ func (r *replay) add(number uint32, from replication.SectionReader) (s *replaySt
 }
 
 // Begin implements replication.Keyed.
-func (s *replayState) Begin(index uint64, timeMs, ledSince int64) {
+func (s *replayState) Begin(index uint64, timeMs int64) {
 	s.time = timeMs
-	s.Machine.Begin(index, timeMs, ledSince)
+	s.Machine.Begin(index, timeMs)
 }
 
 // StepClock implements replication.Stepping.

@@ -21,6 +21,7 @@ type Machine struct {
 var _ interface {
 	replication.StateMachine
 	replication.Keyed
+	replication.Tenured
 	replication.Admitting
 	replication.Versioned
 	replication.Prefetching
@@ -39,10 +40,9 @@ func RequestOf(r *replication.Request) commands.Request {
 	}
 }
 
-func (m Machine) Begin(index uint64, timeMs, ledSince int64) {
-	m.Commands.Begin(index, timeMs)
-	m.Commands.SetLeaderSince(ledSince)
-}
+func (m Machine) Begin(index uint64, timeMs int64) { m.Commands.Begin(index, timeMs) }
+
+func (m Machine) SetTenure(since int64, ended bool) { m.Commands.SetTenure(since, ended) }
 
 func (m Machine) AtLevel(level uint32) { m.Commands.AtLevel(level) }
 
