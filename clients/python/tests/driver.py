@@ -1,7 +1,7 @@
 """Runs the package for the scenarios in integration/workers, whose doc.go describes the protocol."""
 
 import asyncio
-import contextlib
+import concurrent.futures
 import json
 import os
 import signal
@@ -25,9 +25,23 @@ def begin(job):
         raise millrace.PermanentError("boom")
     if do == "retry-after" and job.attempt == 1:
         raise millrace.RetryAfter(int(job.fields["ms"]) / 1000)
+    if do == "cause":
+        raise RuntimeError("boom") from OSError("root cause")
+    if do == "progress":
+        job.progress("half")
+    return do in ("wait", "stubborn", "progress")
+
+
+def pause(job):
+    return int(job.fields.get("ms", 0)) / 1000 if job.fields.get("do") in ("sleep", "crash") else 0
+
+
+def end(job):
+    do = job.fields.get("do")
     if do == "crash":
         os.kill(os.getpid(), signal.SIGKILL)
-    return do in ("wait", "stubborn")
+    say("END", job.id)
+    return job.fields["text"] * int(job.fields.get("times", 1)) if do == "result" else None
 
 
 def is_waiting(job):
@@ -37,11 +51,13 @@ def is_waiting(job):
 def plain(job):
     waits = begin(job)
     while waits and is_waiting(job):
-        if job.cancelled.is_set() and job.fields["do"] == "wait":
+        if job.cancelled.is_set() and job.fields["do"] != "stubborn":
             say("CANCELLED", job.id)
             raise RuntimeError("cancelled")
         time.sleep(0.01)
-    say("END", job.id)
+    if pause(job):
+        time.sleep(pause(job))
+    return end(job)
 
 
 async def asynchronous(job):
@@ -50,14 +66,35 @@ async def asynchronous(job):
         try:
             await asyncio.sleep(0.01)
         except asyncio.CancelledError:
-            if job.fields["do"] == "wait":
+            if job.fields["do"] != "stubborn":
                 say("CANCELLED", job.id)
                 raise
-    say("END", job.id)
+    if pause(job):
+        await asyncio.sleep(pause(job))
+    return end(job)
+
+
+def print_spans():
+    from opentelemetry import trace
+    from opentelemetry.sdk.trace import SpanProcessor, TracerProvider
+
+    class Printer(SpanProcessor):
+        def on_end(self, span):
+            say("SPAN", span.name.split()[0], f"{span.context.trace_id:032x}")
+
+    provider = TracerProvider()
+    provider.add_span_processor(Printer())
+    trace.set_tracer_provider(provider)
 
 
 def connection(options):
     found = {"url": options["url"]} if options.get("url") else {}
+    found["group"] = options.get("group", "workers")
+    if ca := options.get("ca"):
+        found["url"] += f"?ssl_ca_certs={ca}"
+    if options.get("telemetry"):
+        print_spans()
+        found["telemetry"] = True
     if sentinel := options.get("sentinel"):
         addresses = [(host, int(port)) for host, port in (address.rsplit(":", 1) for address in sentinel["addresses"])]
         found["sentinel"] = millrace.Sentinel(addresses, sentinel["name"], sentinel.get("password") or None)
@@ -70,11 +107,12 @@ def seconds(ms):
 
 def work(options):
     backoff = options.get("backoffMs")
+    rate = options.get("rate")
+    max_age = seconds(options.get("retentionMaxAgeMs"))
     millrace.Worker(
         options["stream"],
         asynchronous if options.get("handler") == "async" else plain,
         **connection(options),
-        group=options.get("group", "workers"),
         concurrency=options.get("concurrency", 1),
         drain=seconds(options.get("drainMs", 25000)),
         on_ready=lambda: say("READY"),
@@ -84,27 +122,75 @@ def work(options):
         order_by=options.get("orderBy"),
         batch=options.get("batch"),
         exclusive=options.get("exclusive"),
+        history=seconds(options.get("historyMs")),
+        timeout=seconds(options.get("timeoutMs")),
+        priority_by=options.get("priorityBy"),
+        fair_by=options.get("fairBy"),
+        rate=rate and (rate[0], seconds(rate[1])),
+        per_shard=options.get("perShard"),
+        retention=max_age and millrace.Retention(max_age=max_age),
     ).run()
     say("CLOSED")
 
 
+class InThreads:
+    """Gives a Queue the methods of an AsyncQueue."""
+
+    def __init__(self, name, **options):
+        self.queue = millrace.Queue(name, **options)
+        self.threads = concurrent.futures.ThreadPoolExecutor(400)
+
+    def __getattr__(self, name):
+        async def call(*args, **options):
+            return await asyncio.wrap_future(self.threads.submit(getattr(self.queue, name), *args, **options))
+
+        return call
+
+
+async def answer(queue, request, timeout):
+    id = request.get("id")
+    jobs = ({"n": str(n), "customer": "c"} for n in range(request.get("count", 0)))
+    match request.get("op"):
+        case "job":
+            return (await queue.job(id)).state
+        case "result":
+            return await queue.result(id) or ""
+        case "abort":
+            return json.dumps(await queue.abort(id))
+        case "counts":
+            counts = await queue.counts()
+            return f"{counts.waiting} {counts.running} {counts.scheduled}"
+        case "many":
+            return await queue.add_many(jobs, timeout=timeout)
+        case "burst":
+            ends = await asyncio.gather(*(queue.add(job, timeout=timeout) for job in jobs), return_exceptions=True)
+            added = sum(isinstance(end, str) for end in ends)
+            unknown = sum(isinstance(end, millrace.UnknownOutcomeError) for end in ends)
+            return f"{added} {unknown} {len(ends) - added - unknown}"
+    return await queue.add(
+        request["fields"],
+        id=id,
+        delay=seconds(request.get("delayMs")),
+        every=seconds(request.get("everyMs")),
+        cron=request.get("cron"),
+        time_zone=request.get("timeZone"),
+        timeout=timeout,
+    )
+
+
 def add(options):
-    with contextlib.closing(millrace.Queue(options["stream"], **connection(options))) as queue:
-        for line in sys.stdin:
-            job = json.loads(line)
-            try:
-                result = queue.add(
-                    job["fields"],
-                    id=job.get("id"),
-                    delay=seconds(job.get("delayMs")),
-                    cron=job.get("cron"),
-                    time_zone=job.get("timeZone"),
-                )
-                say("OK", result)
-            except millrace.UnknownOutcomeError:
-                say("UNKNOWN")
-            except Exception as error:
-                say("ERROR", error)
+    kind = millrace.AsyncQueue if options.get("handler") == "async" else InThreads
+    queue = kind(options["stream"], **connection(options))
+    for line in sys.stdin:
+        try:
+            say("OK", asyncio.run(answer(queue, json.loads(line), seconds(options.get("addTimeoutMs", 30000)))))
+        except millrace.JobFailedError as error:
+            say("OK", f"!{error.job.state}")
+        except millrace.UnknownOutcomeError:
+            say("UNKNOWN")
+        except Exception as error:
+            say("ERROR", error)
+    asyncio.run(queue.close())
 
 
 {"work": work, "add": add}[sys.argv[1]](json.loads(sys.argv[2]))

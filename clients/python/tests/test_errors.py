@@ -6,7 +6,7 @@ from pathlib import Path
 
 import redis
 
-from millrace._connection import is_transient, may_have_run
+from millrace._errors import is_transient, may_have_run
 from millrace._results import is_outage
 
 PAGE = Path(__file__).resolve().parents[3] / "docs/reference/errors.md"

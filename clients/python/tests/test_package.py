@@ -190,7 +190,7 @@ class LostReplyTest(unittest.TestCase):
             return jobs
 
         async def handle(job):
-            group = _group._pairs(_group._pairs(db.execute_command("XQ.INFO", "renack"))[b"groups"][0])
+            group = _group.pairs(_group.pairs(db.execute_command("XQ.INFO", "renack"))[b"groups"][0])
             in_flight.append(group[b"in-flight"])
             if job.attempt == 1:
                 raise millrace.RetryAfter(0)

@@ -2,12 +2,30 @@
 
 import pkgutil
 
-from ._connection import Sentinel
+from ._address import Sentinel
+from ._bulk import AddManyError
 from ._job import Job, PermanentError, RetryAfter
-from ._queue import AsyncQueue, Queue, UnknownOutcomeError
+from ._queue import AsyncQueue, Queue
+from ._sender import UnknownOutcomeError
+from ._settings import Retention
+from ._status import Counts, JobFailedError, JobStatus
 from ._worker import Worker
 
-__all__ = ["AsyncQueue", "Job", "PermanentError", "Queue", "RetryAfter", "Sentinel", "UnknownOutcomeError", "Worker"]
+__all__ = [
+    "AddManyError",
+    "AsyncQueue",
+    "Counts",
+    "Job",
+    "JobFailedError",
+    "JobStatus",
+    "PermanentError",
+    "Queue",
+    "Retention",
+    "RetryAfter",
+    "Sentinel",
+    "UnknownOutcomeError",
+    "Worker",
+]
 
 # The gRPC client that users generate is millrace.v1, in another directory on sys.path.
 __path__ = pkgutil.extend_path(__path__, __name__)

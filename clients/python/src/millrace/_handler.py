@@ -1,77 +1,186 @@
-"""Runs plain handlers in threads, and async handlers on the event loop."""
+"""Runs plain handlers in threads, and async handlers on the event loop, each call in a context of its own."""
 
 import asyncio
 import contextlib
+import contextvars
 import inspect
+import logging
 import queue
 import threading
 from collections.abc import Callable
+from dataclasses import dataclass
 
+from ._connection import resolve
+from ._failure import Failure, HandlerTimeout, drop_frames, log_failure
 from ._job import Job
+from ._telemetry import Operation, Telemetry
+
+GRACE = 5.0  # for cancelled handlers to end, and for their results to be stored
 
 Handler = Callable[[Job], object]
-"""A plain or async function. Its result is ignored."""
+"""A plain or async function. Its return value is ignored unless the worker has the option history."""
 
-_Outcome = tuple[object, BaseException | None]
+log = logging.getLogger("millrace")
+
+
+@dataclass(slots=True)
+class Outcome:
+    """A handler that has neither returned nor failed has obeyed a cancellation."""
+
+    returned: bool = False
+    value: object = None
+    failure: Failure | None = None
+
+
+@dataclass(slots=True, eq=False)
+class _Call:
+    job: Job
+    outcome: asyncio.Future[Outcome]
+    operation: Operation | None
+    context: contextvars.Context
+    value: object = None
+    error: BaseException | None = None
+    task: asyncio.Task[None] | None = None  # set once it can be cancelled
+    timer: asyncio.TimerHandle | None = None
+    timed_out: bool = False
+    abandoned: bool = False
 
 
 class Runner:
     """Uses daemon threads: those of concurrent.futures would keep a process with a stuck handler from exiting."""
 
-    def __init__(self, handler: Handler) -> None:
+    def __init__(self, handler: Handler, timeout: float | None, telemetry: Telemetry | None) -> None:
         self._handler = handler
+        self._timeout = timeout
+        self._telemetry = telemetry
         self._is_async = inspect.iscoroutinefunction(handler)
-        self._calls: queue.SimpleQueue[tuple[Job, asyncio.Future[_Outcome]] | None] = queue.SimpleQueue()
+        self._queue: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
         self._threads = 0
-        self._busy = 0
-        self._tasks: dict[Job, asyncio.Task[object] | None] = {}
+        self._busy_threads = 0
+        self._calls: dict[Job, _Call] = {}
+        self.tasks: set[asyncio.Task[None]] = set()
+        self.stuck = 0  # handlers that still run after their timeout and the grace period
+        self.slot_freed = asyncio.Event()
 
-    async def run(self, job: Job) -> BaseException | None:
-        """Returns the handler's exception, once the handler has ended."""
-        try:
-            result = self._handler(job) if self._is_async else await self._in_thread(job)
-            if inspect.isgenerator(result) or inspect.isasyncgen(result):
-                raise TypeError("the handler is a generator, so its body has not run")
-            if inspect.isawaitable(result):  # also from a plain function, such as a lambda
-                self._tasks[job] = asyncio.current_task()
-                await result
-        except GeneratorExit:
-            raise
-        except BaseException as error:  # including SystemExit, which must not end the other jobs
-            return error
-        finally:
-            self._tasks.pop(job, None)
-        return None
+    def run(self, job: Job) -> asyncio.Future[Outcome]:
+        loop = asyncio.get_running_loop()
+        operation = self._telemetry.process(job) if self._telemetry else None
+        call = _Call(job, loop.create_future(), operation, contextvars.copy_context())
+        self._calls[job] = call
+        if self._timeout is not None:
+            call.timer = loop.call_later(self._timeout, self._time_out, call)
+        if self._is_async:
+            self._start_task(call)
+        else:
+            self._start_in_thread(call)
+        return call.outcome
+
+    def is_active(self, job: Job) -> bool:
+        return job in self._calls and not job.cancelled.is_set()
 
     def cancel(self, job: Job) -> None:
         if not job.cancelled.is_set():
             job.cancelled.set()
-            if task := self._tasks.get(job):
-                task.cancel()
+            if (call := self._calls.get(job)) and call.task:
+                call.task.cancel()
 
     def close(self) -> None:
+        for call in self._calls.values():
+            if call.timer:
+                call.timer.cancel()
         for _ in range(self._threads):
-            self._calls.put(None)
+            self._queue.put(None)
 
-    async def _in_thread(self, job: Job) -> object:
-        self._busy += 1
-        if self._busy > self._threads:
+    def _start_task(self, call: _Call) -> None:
+        self.tasks.add(asyncio.create_task(self._run_task(call)))
+
+    async def _run_task(self, call: _Call) -> None:
+        call.task = asyncio.current_task()
+        assert call.task is not None
+        if call.job.cancelled.is_set():
+            call.task.cancel()
+        if call.operation:
+            call.operation.activate()
+        try:
+            value = self._handler(call.job) if self._is_async else call.value
+            call.value = await value if inspect.isawaitable(value) else value
+        except BaseException as error:  # including SystemExit, which must not end the other jobs
+            if call.outcome.cancelled():  # the worker has ended
+                raise
+            call.error = error
+        call.task.add_done_callback(self.tasks.discard)
+        self._end(call)
+
+    def _start_in_thread(self, call: _Call) -> None:
+        self._busy_threads += 1
+        if self._busy_threads > self._threads:
             threading.Thread(target=self._serve, name="millrace-handler", daemon=True).start()
             self._threads += 1
-        done: asyncio.Future[_Outcome] = asyncio.get_running_loop().create_future()
-        self._calls.put((job, done))
-        result, error = await asyncio.shield(done)
-        self._busy -= 1
-        if error is not None:
-            raise error
-        return result
+        self._queue.put(call)
 
     def _serve(self) -> None:
-        while call := self._calls.get():
-            job, done = call
-            try:
-                outcome: _Outcome = (self._handler(job), None)
-            except BaseException as error:
-                outcome = (None, error)
+        while call := self._queue.get():
+            contextvars.Context().run(self._run_plain, call)
             with contextlib.suppress(RuntimeError):  # the loop has been closed
-                done.get_loop().call_soon_threadsafe(done.set_result, outcome)
+                call.outcome.get_loop().call_soon_threadsafe(self._leave_thread, call, context=call.context)
+            del call  # an idle thread must not keep its last job
+
+    def _run_plain(self, call: _Call) -> None:
+        if call.operation:
+            call.operation.activate()
+        try:
+            call.value = self._handler(call.job)
+            if inspect.isgenerator(call.value) or inspect.isasyncgen(call.value):
+                raise TypeError("the handler is a generator, so its body has not run")
+        except BaseException as error:
+            call.error = error
+
+    def _leave_thread(self, call: _Call) -> None:
+        self._busy_threads -= 1
+        if call.value is not None and inspect.isawaitable(call.value):  # as from a lambda
+            self._start_task(call)
+        else:
+            self._end(call)
+
+    def _time_out(self, call: _Call) -> None:
+        call.timed_out = not call.job.cancelled.is_set()
+        call.timer = call.outcome.get_loop().call_later(GRACE, self._abandon, call)
+        self.cancel(call.job)
+
+    def _abandon(self, call: _Call) -> None:
+        log.error("the handler of job %s ignores its timeout, and keeps its slot until it ends", call.job.id)
+        call.timed_out = True
+        call.abandoned = True
+        self.stuck += 1
+        self._conclude(call, self._timeout_error(None))
+
+    def _timeout_error(self, cause: BaseException | None) -> HandlerTimeout:
+        error = HandlerTimeout(f"timed out after {self._timeout:g} s")
+        error.__cause__ = cause
+        return error
+
+    def _end(self, call: _Call) -> None:
+        del self._calls[call.job]
+        if call.timer:
+            call.timer.cancel()
+        if call.abandoned:
+            self.stuck -= 1
+            self.slot_freed.set()
+        elif call.timed_out and call.error is not None:
+            self._conclude(call, self._timeout_error(call.error))
+        else:
+            self._conclude(call, call.error)
+        if call.error is not None:
+            drop_frames(call.error)
+
+    def _conclude(self, call: _Call, error: BaseException | None) -> None:
+        if error is None:
+            outcome = Outcome(returned=True, value=call.value)
+        elif call.job.cancelled.is_set() and not call.timed_out:
+            outcome = Outcome()
+        else:
+            log_failure(call.job, error)
+            outcome = Outcome(failure=Failure(error))
+        resolve(call.outcome, outcome)
+        if call.operation:
+            call.operation.end_attempt(error, is_counted=outcome.failure is not None)

@@ -3,10 +3,13 @@
 import json
 import math
 import threading
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
+from typing import Any
 
 MAX_DELAY_MS = 30 * 86_400_000  # the longest ACKWAIT, and the longest DELAY of XQ.NACK
+MAX_PROGRESS_BYTES = 1024
 
 Duration = float | timedelta
 """A timedelta, or seconds."""
@@ -22,14 +25,33 @@ class Job:
     attempt: int
     """1 for the first delivery."""
     cancelled: threading.Event = field(default_factory=threading.Event, repr=False)
-    """Set when the handler should stop: the job was lost, or the time to drain has expired."""
+    """Set when the handler should stop: the job was lost or aborted, or its timeout or the drain has expired."""
+    _on_progress: Callable[["Job", bytes], None] | None = field(default=None, init=False, repr=False)
+
+    def progress(self, value: object) -> None:
+        """Reports progress of at most 1 KiB, encoded like a field. Returns at once; only the latest value is sent."""
+        text = encode(value)
+        check(len(text) <= MAX_PROGRESS_BYTES, "progress", f"at most {MAX_PROGRESS_BYTES} bytes", len(text))
+        if self._on_progress is not None:
+            self._on_progress(self, text)
 
 
-class PermanentError(Exception):
+class PicklableError(Exception):
+    """Crosses process boundaries, whatever arguments the constructor of a subclass has."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _restore, (type(self), self.args), self.__dict__
+
+
+def _restore(kind: type[Exception], args: tuple[object, ...]) -> Exception:
+    return kind.__new__(kind, *args)
+
+
+class PermanentError(PicklableError):
     """Fails a job without a retry. It becomes a dead letter, or is parked."""
 
 
-class RetryAfter(Exception):
+class RetryAfter(PicklableError):
     """Fails an attempt, and retries the job after a delay instead of the group's backoff."""
 
     def __init__(self, delay: Duration, message: str = "the handler asked for a later retry") -> None:
@@ -52,6 +74,18 @@ def check_count(name: str, value: int) -> int:
     return value
 
 
+def check_flag(name: str, value: bool) -> bool:
+    check(isinstance(value, bool), name, "a boolean", value)
+    return value
+
+
+def check_timeout(timeout: Duration) -> float:
+    """Returns seconds."""
+    seconds = milliseconds("timeout", timeout) / 1000
+    check(seconds > 0, "timeout", "at least a millisecond", timeout)
+    return seconds
+
+
 def milliseconds(name: str, duration: Duration) -> int:
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
     valid = isinstance(seconds, int | float) and not isinstance(seconds, bool) and 0 <= seconds < math.inf
@@ -61,11 +95,23 @@ def milliseconds(name: str, duration: Duration) -> int:
 
 def encode(value: object) -> bytes:
     """Keeps text and bytes as they are, and converts other values to JSON."""
-    if isinstance(value, bytes | bytearray):
+    if isinstance(value, bytes | bytearray | memoryview):
         return bytes(value)
     if not isinstance(value, str):
         value = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False)
     return value.encode(errors="surrogateescape")
+
+
+def encode_fields(fields: Mapping[str, object]) -> list[bytes]:
+    check(isinstance(fields, Mapping) and len(fields) > 0, "a job", "a mapping with at least one field", fields)
+    words: list[bytes] = []
+    for name, value in fields.items():
+        try:
+            words += encode(name), encode(value)
+        except (TypeError, ValueError, RecursionError) as error:
+            kind = TypeError if isinstance(error, TypeError) else ValueError
+            raise kind(f"cannot store the field {name!r}: {error}") from error
+    return words
 
 
 def decode(value: bytes) -> str:

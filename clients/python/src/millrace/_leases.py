@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import redis
 
-from ._connection import SettingsError, code
+from ._errors import SettingsError, code
 from ._group import Group
 from ._handler import Runner
 from ._job import Job
@@ -21,6 +21,7 @@ class Lease:
     job: Job
     renewed: float
     lost: bool = False  # another delivery has replaced this one, so no result is reported
+    revoked: bool = False  # the server has rejected a heartbeat: the job was aborted, or taken back
 
 
 class Leases:
@@ -34,7 +35,8 @@ class Leases:
 
     def hold(self, job: Job) -> Lease:
         if earlier := self.held.get(job.id):
-            self._lose(earlier)
+            earlier.lost = True
+            self._runner.cancel(earlier.job)
         lease = self.held[job.id] = Lease(job, time.monotonic())
         return lease
 
@@ -63,28 +65,36 @@ class Leases:
     async def _renew(self) -> None:
         while True:
             await self._tick()
-            leases = [lease for lease in self.held.values() if not lease.lost]
-            sent = time.monotonic()
-            try:
-                owned = await self._group.touch([lease.job.id for lease in leases]) if leases else []
-            except redis.RedisError as error:
-                log.warning("heartbeat failed: %s", error)
-                if isinstance(error, SettingsError) or code(error) in {"NOPERM", "WRONGPASS"}:
-                    self._on_fatal(error)
-                continue
-            for lease, is_owned in zip(leases, owned, strict=True):
-                lease.renewed = sent
-                if not is_owned:
-                    self._lose(lease)
+            await self._send_heartbeat()
+
+    async def _send_heartbeat(self) -> None:
+        leases = [lease for lease in self.held.values() if not lease.lost and not lease.revoked]
+        sent = time.monotonic()
+        try:
+            owned = await self._group.touch([lease.job.id for lease in leases]) if leases else []
+            await self._group.touch_arriving()
+        except redis.RedisError as error:
+            log.warning("heartbeat failed: %s", error)
+            if isinstance(error, SettingsError) or code(error) in {"NOPERM", "WRONGPASS"}:
+                self._on_fatal(error)
+            return
+        for lease, is_owned in zip(leases, owned, strict=True):
+            lease.renewed = sent
+            if not is_owned:
+                lease.revoked = True
+                self._runner.cancel(lease.job)
 
     async def _expire(self) -> None:
         """Cancels the jobs that another worker may have received while this one was cut off."""
         while True:
             await self._tick()
-            for lease in self.held.values():
-                if 0 < self._group.ack_wait < time.monotonic() - lease.renewed and not lease.job.cancelled.is_set():
-                    log.warning("cancelling job %s: no heartbeat has succeeded within ack_wait", lease.job.id)
-                    self._runner.cancel(lease.job)
+            self._cancel_overdue()
+
+    def _cancel_overdue(self) -> None:
+        for lease in self.held.values():
+            if 0 < self._group.ack_wait < time.monotonic() - lease.renewed and not lease.job.cancelled.is_set():
+                log.warning("cancelling job %s: no heartbeat has succeeded within ack_wait", lease.job.id)
+                self._runner.cancel(lease.job)
 
     async def _follow_rules(self) -> None:
         while True:
@@ -93,7 +103,3 @@ class Leases:
                 await self._group.load_rules()
             except redis.RedisError as error:
                 log.debug("keeping the group's last known settings: %s", error)
-
-    def _lose(self, lease: Lease) -> None:
-        lease.lost = True
-        self._runner.cancel(lease.job)

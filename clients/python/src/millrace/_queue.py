@@ -1,44 +1,72 @@
 """Producers."""
 
 import math
+import os
+import sys
 import time
 import uuid
-from collections.abc import Callable, Mapping
+from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Mapping
+from functools import partial
 from typing import Any
 
 import redis
 
-from ._connection import (
-    DEFAULT_URL,
-    BlockingLink,
-    Command,
-    Link,
-    Sentinel,
-    backoff,
-    is_transient,
-    may_have_run,
-    name_key,
-    run_blocking,
-)
-from ._job import Duration, check, check_name, decode, encode, milliseconds
-
-RETRY_FOR = 30.0  # well within the server's default deduplication window of 100 s
-SHARED_PRODUCER = "jobs"  # the Node package uses the same one, so IDs are deduplicated across both
+from ._address import DEFAULT_URL, Address, Sentinel
+from ._bulk import Bulk, Fields
+from ._errors import code, is_unsupported, needs_upgrade
+from ._job import Duration, check, check_name, check_timeout, decode, encode_fields, milliseconds
+from ._link import BlockingLink, Link, run_blocking
+from ._resp import Command
+from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeError
+from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
+from ._telemetry import load_telemetry, sending, with_trace
 
 
-class UnknownOutcomeError(Exception):
-    """The command may have taken effect, and cannot be repeated safely."""
+def _recurrence(
+    id: str | None, delay: Duration | None, every: Duration | None, cron: str | None, time_zone: str | None
+) -> Command:
+    """Returns the options of XQ.SCHEDULE, or none for a job that runs once."""
+    if cron is not None:
+        if id is None or delay is not None or every is not None:
+            raise ValueError("cron needs an id, which names the schedule, and cannot be combined with delay or every")
+        zone = [] if time_zone is None else ["TZ", check_name("time_zone", time_zone)]
+        return ["CRON", check_name("cron", cron), *zone]
+    if time_zone is not None:
+        raise ValueError("time_zone needs cron")
+    if every is None:
+        return []
+    if id is None:
+        raise ValueError("every needs an id, which names the schedule")
+    interval = milliseconds("every", every)
+    check(interval >= 1000, "every", "at least a second", every)
+    return ["IN", interval if delay is None else milliseconds("delay", delay), "EVERY", interval, "KEEPDUE"]
 
 
 class AsyncQueue:
-    """Queue for asyncio programs."""
+    """Queue for asyncio programs. It belongs to no event loop."""
 
     _link_class = Link
+    _connections = 32
 
-    def __init__(self, name: str, *, url: str = DEFAULT_URL, sentinel: Sentinel | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        *,
+        url: str = DEFAULT_URL,
+        sentinel: Sentinel | None = None,
+        group: str = "workers",
+        telemetry: bool = False,
+    ) -> None:
         self.name = check_name("the name of the queue", name)
-        self._link = self._link_class(url, sentinel, size=32)
+        address = Address(url, sentinel)
+        self._link = self._link_class(address, self._connections)
+        self._waits = self._link_class(address, WAIT_CONNECTIONS)
+        self._sender = Sender(name, self._link)
+        self._statuses = Statuses(self._sender, check_name("group", group), self._waits)
+        self._telemetry = load_telemetry(telemetry, name)
         self._producer = uuid.uuid4().hex
+        self._adds_begun = 0
+        self._adds_ended = 0
 
     async def add(
         self,
@@ -46,82 +74,134 @@ class AsyncQueue:
         *,
         id: str | None = None,
         delay: Duration | None = None,
+        every: Duration | None = None,
         cron: str | None = None,
         time_zone: str | None = None,
+        timeout: Duration = DEFAULT_TIMEOUT,
     ) -> str:
         """See Queue.add."""
-        check(isinstance(fields, Mapping) and len(fields) > 0, "a job", "a mapping with at least one field", fields)
-        entry: Command = ["*", *(encode(word) for pair in fields.items() for word in pair)]
+        deadline = time.monotonic() + check_timeout(timeout)
+        words = encode_fields(fields)
         name = uuid.uuid4().hex if id is None else check_name("id", id)
-        if cron is not None:
-            if id is None or delay is not None:
-                raise ValueError("cron needs an id, which names the schedule, and cannot be combined with delay")
-            zone = [] if time_zone is None else ["TZ", check_name("time_zone", time_zone)]
-            await self._call(lambda: ["XQ.SCHEDULE", self.name, name, "CRON", check_name("cron", cron), *zone, *entry])
+        if recurrence := _recurrence(id, delay, every, cron, time_zone):
+            await self._write(["XQ.SCHEDULE", self.name, name, *recurrence, "*", *words], deadline)
             return name
-        if time_zone is not None:
-            raise ValueError("time_zone needs cron")
-        if delay is not None and (delay_ms := milliseconds("delay", delay)):
-            await self._add_delayed(name, time.monotonic() + delay_ms / 1000, entry)
-            return name
-        producer = self._producer if id is None else SHARED_PRODUCER
-        reply, _ = await self._call(lambda: ["XADD", self.name, "IDMP", producer, name, *entry])
-        return decode(reply)
+        delay_ms = 0 if delay is None else milliseconds("delay", delay)
+        with sending(self._telemetry, 1) as trace:
+            entry: Command = ["*", *with_trace(words, trace)]
+            if delay_ms:
+                await self._add_delayed(name, time.monotonic() + delay_ms / 1000, entry, deadline)
+                return name
+            # Forked processes must not displace each other's IDs.
+            producer = f"{self._producer}-{os.getpid()}" if id is None else SHARED_PRODUCER
+            return await self._add_now(["XADD", self.name, "IDMP", producer, name, *entry], deadline)
+
+    async def add_many(
+        self,
+        jobs: Iterable[Fields] | AsyncIterable[Fields],
+        *,
+        id: Callable[[Fields], str] | None = None,
+        timeout: Duration = DEFAULT_TIMEOUT,
+    ) -> int:
+        """See Queue.add_many."""
+        check(id is None or callable(id), "id", "a function of a job's fields", id)
+        return await Bulk(self._sender, id, check_timeout(timeout), self._telemetry).add(jobs)
+
+    async def job(self, id: str) -> JobStatus:
+        """See Queue.job."""
+        return await self._statuses.job(check_name("id", id), "job")
+
+    async def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
+        """See Queue.result."""
+        deadline = math.inf if timeout is None else time.monotonic() + check_timeout(timeout)
+        return await self._statuses.result(check_name("id", id), deadline)
+
+    async def counts(self) -> Counts:
+        """See Queue.counts."""
+        return await self._statuses.counts()
 
     async def cancel(self, id: str) -> bool:
         """See Queue.cancel."""
-        reply, repeated = await self._call(lambda: ["XQ.CANCEL", self.name, check_name("id", id)])
-        if repeated and not reply:
-            raise UnknownOutcomeError(f"{id!r} may have been cancelled: a reply was lost, and it is not scheduled")
-        return bool(reply)
+        return await self._remove("XQ.CANCEL", check_name("id", id))
+
+    async def abort(self, id: str) -> bool:
+        """See Queue.abort."""
+        is_entry = is_entry_id(check_name("id", id))
+        if is_entry and await self._remove("XQ.ABORT", id):
+            return True
+        try:
+            if await self.cancel(id):
+                return True
+            job = await self._statuses.job(id, "abort")
+        except redis.ResponseError as error:
+            if is_entry and code(error) == "NOPERM":
+                return False
+            raise
+        return job.id is not None and job.id != id and await self._remove("XQ.ABORT", job.id)
 
     async def close(self) -> None:
-        await self._link.close()
+        self._link.close()
+        self._waits.close()
 
-    async def _add_delayed(self, name: str, due: float, entry: Command) -> None:
+    async def _add_now(self, command: Command, deadline: float) -> str:
+        ended = self._adds_ended  # every add that overlaps this one can displace its ID
+        self._adds_begun += 1
+        try:
+            return decode(
+                await self._sender.add(partial(self._link.call, command), deadline, lambda: self._adds_begun - ended)
+            )
+        finally:
+            self._adds_ended += 1
+
+    async def _add_delayed(self, name: str, due: float, entry: Command, deadline: float) -> None:
         """NX detects a repetition only until the job is due, because its name is then free again."""
 
-        def command() -> Command:
+        def send(limit: float) -> Awaitable[Any]:
             left = max(0, math.ceil((due - time.monotonic()) * 1000))
-            return ["XQ.SCHEDULE", self.name, name, "NX", "IN", left, *entry]
+            return self._link.call(["XQ.SCHEDULE", self.name, name, "NX", "IN", left, *entry], limit)
 
-        reply, repeated = await self._call(command, due)
+        async def safe_until(_: float) -> float:
+            return due
+
+        reply, repeated = await self._sender.write("XQ.SCHEDULE", send, deadline, safe_until)
         if reply == 1 and repeated and time.monotonic() >= due:
             raise UnknownOutcomeError(f"delayed job {name!r} may run twice: a retry ended after its due time")
 
-    async def _call(self, command: Callable[[], Command], due: float = math.inf) -> tuple[Any, bool]:
-        """Returns the reply, and whether an earlier attempt may have run. If so, none is sent after due."""
-        deadline = time.monotonic() + RETRY_FOR
-        repeated = False
-        pauses = backoff()
-        while True:
-            try:
-                return await self._link.call(command()), repeated
-            except redis.RedisError as error:
-                if may_have_run(error):
-                    repeated = True
-                    deadline = min(deadline, due)
-                if is_transient(error):
-                    await self._link.sleep(next(pauses))
-                    if time.monotonic() < deadline:
-                        continue
-                if repeated:
-                    text = f"queue {self.name!r}: {command()[0]!s} may have taken effect: {error}"
-                    raise UnknownOutcomeError(text) from error
-                name_key(error, self.name)
-                raise
+    async def _remove(self, command: str, id: str) -> bool:
+        try:
+            reply, repeated = await self._write([command, self.name, id], time.monotonic() + DEFAULT_TIMEOUT)
+        except redis.ResponseError as error:
+            if command == "XQ.ABORT" and is_unsupported(error):
+                raise needs_upgrade("queue.abort") from error
+            raise
+        removed = reply not in (0, [0])
+        if repeated and not removed:
+            raise UnknownOutcomeError(f"{id!r} may have been cancelled: a reply was lost, and it is no longer waiting")
+        return removed
+
+    async def _write(self, command: Command, deadline: float) -> tuple[Any, bool]:
+        return await self._sender.write(str(command[0]), partial(self._link.call, command), deadline)
 
 
 class _BlockingQueue(AsyncQueue):
     _link_class = BlockingLink
+    _connections = sys.maxsize  # one for each thread
 
 
 class Queue:
-    """Adds jobs to a stream or topic. Threads can share it."""
+    """Adds jobs to a stream or topic, and follows them in a group. Threads and forked processes can share it."""
 
-    def __init__(self, name: str, *, url: str = DEFAULT_URL, sentinel: Sentinel | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        *,
+        url: str = DEFAULT_URL,
+        sentinel: Sentinel | None = None,
+        group: str = "workers",
+        telemetry: bool = False,
+    ) -> None:
         self.name = name
-        self._queue = _BlockingQueue(name, url=url, sentinel=sentinel)
+        self._queue = _BlockingQueue(name, url=url, sentinel=sentinel, group=group, telemetry=telemetry)
 
     def add(
         self,
@@ -129,22 +209,54 @@ class Queue:
         *,
         id: str | None = None,
         delay: Duration | None = None,
+        every: Duration | None = None,
         cron: str | None = None,
         time_zone: str | None = None,
+        timeout: Duration = DEFAULT_TIMEOUT,
     ) -> str:
-        """Adds a job, and returns its entry ID or, with delay or cron, the name of its schedule.
+        """Adds a job, and returns its entry ID or, with delay, every or cron, the name of its schedule.
 
         A repeated id adds nothing within the stream's deduplication window, or while its delayed job
-        waits. Raises UnknownOutcomeError if retries cannot determine whether the job was added.
+        waits. Raises UnknownOutcomeError if retries cannot determine within timeout whether the job was added.
         """
-        return run_blocking(self._queue.add(fields, id=id, delay=delay, cron=cron, time_zone=time_zone))
+        return run_blocking(
+            self._queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
+        )
+
+    def add_many(
+        self, jobs: Iterable[Fields], *, id: Callable[[Fields], str] | None = None, timeout: Duration = DEFAULT_TIMEOUT
+    ) -> int:
+        """Adds jobs in batches, in bounded memory, and returns their number. Raises AddManyError.
+
+        id returns the ID that deduplicates a job, as in add. timeout applies to each batch.
+        """
+        return run_blocking(self._queue.add_many(iter(jobs), id=id, timeout=timeout))
+
+    def job(self, id: str) -> JobStatus:
+        """Returns the status of a job. id is what add has returned. Until the group exists, it is unknown."""
+        return run_blocking(self._queue.job(id))
+
+    def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
+        """Waits until a job is done, also through outages, and returns its result. The worker needs history.
+
+        Raises JobFailedError or TimeoutError.
+        """
+        return run_blocking(self._queue.result(id, timeout=timeout))
+
+    def counts(self) -> Counts:
+        """Returns the number of jobs in each state."""
+        return run_blocking(self._queue.counts())
 
     def cancel(self, id: str) -> bool:
-        """Removes a delayed job or a cron schedule. Returns False if none with this id is waiting.
+        """Removes a delayed job or a recurring schedule. Returns False if none with this id is waiting.
 
         Raises UnknownOutcomeError if a reply was lost, and the job is no longer scheduled.
         """
         return run_blocking(self._queue.cancel(id))
+
+    def abort(self, id: str) -> bool:
+        """Like cancel, but also cancels a job that is waiting or running, in all groups."""
+        return run_blocking(self._queue.abort(id))
 
     def close(self) -> None:
         run_blocking(self._queue.close())

@@ -4,17 +4,18 @@ import asyncio
 import contextlib
 import logging
 import time
-import traceback
 from collections.abc import Awaitable, Callable, Sequence
 
 import redis
 
-from ._connection import Command, backoff, code, is_transient
+from ._errors import backoff, code, is_transient
+from ._failure import Failure
 from ._group import Group
-from ._job import PermanentError, RetryAfter
+from ._job import encode
 from ._leases import Lease
+from ._resp import Command
 
-MAX_ERROR_BYTES = 1000
+MAX_RESULT_BYTES = 64 << 10
 
 log = logging.getLogger("millrace")
 
@@ -24,42 +25,78 @@ def is_outage(error: BaseException) -> bool:
     return is_transient(error) or code(error) in {"MISCONF", "OOM"}
 
 
-class Results:
-    def __init__(self, group: Group) -> None:
-        self._group = group
-        self._batch: tuple[list[Lease], asyncio.Task[None]] | None = None
+def _report_dropped(id: str, reason: object) -> None:
+    log.warning("job %s is acknowledged without its result: %s", id, reason)
 
-    def ack(self, lease: Lease) -> asyncio.Task[None]:
-        """Adds a job to the next XACK, and returns the task that sends it."""
+
+def _encode_result(id: str, value: object) -> bytes | None:
+    try:
+        result = encode(value)
+    except Exception as error:
+        _report_dropped(id, error)
+        return None
+    if len(result) > MAX_RESULT_BYTES:
+        _report_dropped(id, f"it has {len(result)} bytes; the limit is {MAX_RESULT_BYTES}")
+        return None
+    return result
+
+
+class Results:
+    def __init__(self, group: Group, keeps_values: bool) -> None:
+        self._group = group
+        self._keeps_values = keeps_values
+        self._batch: tuple[dict[Lease, bytes | None], asyncio.Task[None]] | None = None
+
+    def ack(self, lease: Lease, value: object) -> asyncio.Task[None]:
+        """Adds a job to the next acknowledgment, and returns the task that sends it."""
         if self._batch is None:
-            leases: list[Lease] = []
-            self._batch = (leases, asyncio.create_task(self._send_acks(leases)))
-        self._batch[0].append(lease)
+            batch: dict[Lease, bytes | None] = {}
+            self._batch = (batch, asyncio.create_task(self._send_acks(batch)))
+        has_result = self._keeps_values and value is not None
+        self._batch[0][lease] = _encode_result(lease.job.id, value) if has_result else None
         return self._batch[1]
 
-    async def release(self, leases: Sequence[Lease]) -> None:
+    async def release(self, leases: Sequence[Lease], options: Command = ()) -> None:
         """Returns jobs to the group without using up an attempt."""
-        await self._report(leases, lambda ids: self._group.nack("SILENT", ids), is_nack=True)
+        await self._report(leases, lambda ids: self._group.nack("SILENT", ids, options), is_nack=True)
 
-    async def fail(self, lease: Lease, error: BaseException) -> None:
-        text = "".join(traceback.format_exception_only(error)).strip().encode(errors="replace")
-        options: Command = ["ERROR", text[:MAX_ERROR_BYTES].decode(errors="ignore")]
-        if isinstance(error, RetryAfter):
-            options = ["DELAY", error.delay_ms, *options]
-        mode = "FATAL" if isinstance(error, PermanentError) else "FAIL"
-        await self._report([lease], lambda ids: self._group.nack(mode, ids, options), is_nack=True)
+    async def fail(self, lease: Lease, failure: Failure) -> None:
+        await self._report([lease], lambda ids: self._group.nack(failure.mode, ids, failure.options), is_nack=True)
 
-    async def _send_acks(self, leases: list[Lease]) -> None:
+    async def _send_acks(self, batch: dict[Lease, bytes | None]) -> None:
         await asyncio.sleep(0)  # lets the jobs that have ended at the same time join
         self._batch = None
-        await self._report(leases, self._group.ack)
+        results = {lease.job.id: result for lease, result in batch.items() if result is not None}
+
+        async def send(ids: list[str]) -> None:
+            await self._store([id for id in ids if id in results], results)
+            if plain := [id for id in ids if id not in results]:
+                await self._group.ack(plain)
+
+        await self._report(list(batch), send)
+
+    async def _store(self, ids: list[str], results: dict[str, bytes]) -> None:
+        """Acknowledges jobs with their results. Deletes from results those that the server rejects."""
+        if not ids:
+            return
+        try:
+            await self._group.ack_with_results({id: results[id] for id in ids})
+        except redis.ResponseError as error:
+            if is_transient(error):
+                raise
+            if len(ids) == 1:
+                _report_dropped(ids[0], error)
+                del results[ids[0]]
+                return
+            for id in ids:
+                await self._store([id], results)
 
     async def _report(
         self, leases: Sequence[Lease], send: Callable[[list[str]], Awaitable[None]], *, is_nack: bool = False
     ) -> None:
         pauses = backoff()
         overdue = time.monotonic() - self._group.ack_wait
-        in_turn = is_nack and any(lease.renewed <= overdue for lease in leases)
+        in_turn = is_nack and any(lease.revoked or lease.renewed <= overdue for lease in leases)
         while True:
             async with self._group.turn if in_turn else contextlib.nullcontext():
                 ids = [lease.job.id for lease in leases if not lease.lost]

@@ -1,0 +1,82 @@
+"""What the errors of the server and of redis-py mean for a retry."""
+
+import re
+from collections.abc import Iterator
+
+import redis
+
+
+class SettingsError(redis.RedisError):
+    """No retry can connect with these TLS or Sentinel settings."""
+
+
+class NotSent(redis.ConnectionError):
+    """No connection could be made, so the command has not run."""
+
+
+# redis-py removes these codes from the text. Which classes exist depends on its version.
+_CODES = {
+    "NoPermissionError": "NOPERM",
+    "AuthenticationError": "WRONGPASS",
+    "BusyLoadingError": "LOADING",
+    "ClusterDownError": "CLUSTERDOWN",
+    "TryAgainError": "TRYAGAIN",
+    "MovedError": "MOVED",
+    "OutOfMemoryError": "OOM",
+    "ReadOnlyError": "READONLY",
+}
+
+_UNSUPPORTED = re.compile(r"^unknown command|^syntax error|requires Millrace \S+ on all|run millrace cluster upgrade")
+
+# OpenSSL's reasons for a rejected certificate or handshake. Others, such as an early EOF, are outages.
+_TLS_REJECTION = re.compile(r"\[(SSL|X509).*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE|_VERSION|KEY_VALUES|PEM lib)")
+
+
+def tls_rejection(error: BaseException | None) -> BaseException | None:
+    """Returns the error or the cause that has OpenSSL's reason. Which one does depends on redis-py's version."""
+    while error is not None and not _TLS_REJECTION.search(str(error)):
+        error = (error.__cause__ or error.__context__) if isinstance(error, redis.ConnectionError) else None
+    return error
+
+
+def code(error: BaseException) -> str:
+    """Returns the code of an error reply, such as NOGROUP."""
+    first = str(error).partition(" ")[0] if isinstance(error, redis.ResponseError) else ""
+    return _CODES.get(type(error).__name__, first)
+
+
+def name_key(error: BaseException, key: str) -> None:
+    """Adds the key to a WRONGTYPE reply, which lacks it."""
+    if code(error) == "WRONGTYPE" and str(error).endswith("kind of value"):
+        error.args = (f"{error}: key {key!r} is not a stream; use another name",)
+
+
+def is_transient(error: BaseException) -> bool:
+    if isinstance(error, redis.ConnectionError | redis.TimeoutError):
+        return code(error) != "WRONGPASS"
+    return code(error) in {"UNCERTAIN", "CLUSTERDOWN", "TRYAGAIN", "READONLY"}
+
+
+def may_have_run(error: BaseException) -> bool:
+    return is_transient(error) and not isinstance(error, NotSent) and code(error) in {"", "UNCERTAIN"}
+
+
+def is_missing(error: BaseException) -> bool:
+    """The stream or the group does not exist."""
+    return code(error) == "NOGROUP" or str(error) == "no such key"
+
+
+def is_unsupported(error: BaseException) -> bool:
+    """The server, or the feature level of its cluster, lacks a command or an option."""
+    return isinstance(error, redis.ResponseError) and _UNSUPPORTED.search(str(error)) is not None
+
+
+def needs_upgrade(feature: str) -> redis.ResponseError:
+    return redis.ResponseError(f"{feature} needs Millrace 0.6: upgrade all nodes, and run millrace cluster upgrade")
+
+
+def backoff() -> Iterator[float]:
+    pause = 0.02
+    while True:
+        yield pause
+        pause = min(pause * 2, 1.0)

@@ -1,0 +1,93 @@
+"""Turns the exception of a handler into text, so that its frames can be freed."""
+
+import contextlib
+import logging
+import sys
+import traceback
+
+from ._job import Job, PermanentError, RetryAfter
+from ._resp import Command
+
+MAX_TEXT_BYTES = 4096
+MAX_SUMMARY_BYTES = 1000
+MAX_CAUSES = 16
+MAX_CAUSES_BYTES = 2000
+MAX_FRAMES = 40
+
+log = logging.getLogger("millrace")
+
+
+class HandlerTimeout(Exception):
+    """Its cause is what the cancelled handler has raised."""
+
+
+class Failure:
+    """The arguments of XQ.NACK."""
+
+    def __init__(self, error: BaseException) -> None:
+        self.mode = "FATAL" if isinstance(error, PermanentError) else "FAIL"
+        self.options: Command = ["ERROR", describe(error)]
+        if isinstance(error, RetryAfter) and hasattr(error, "delay_ms"):  # a subclass can omit the constructor
+            self.options = ["DELAY", error.delay_ms, *self.options]
+
+
+def log_failure(job: Job, error: BaseException) -> None:
+    if not isinstance(error, RetryAfter):
+        with contextlib.suppress(Exception):  # from a hook of the error, such as __getattr__
+            details = (type(error), error, error.__traceback__)
+            log.warning("job %s failed in attempt %d", job.id, job.attempt, exc_info=details)
+
+
+def drop_frames(error: BaseException) -> None:
+    """A handler that keeps its error in a variable forms a cycle, which would wait for the garbage collector."""
+    for link in _chain(error):
+        link.with_traceback(None)
+
+
+def summarize(error: BaseException) -> str:
+    if isinstance(error, HandlerTimeout):
+        return str(error)
+    try:
+        text = "".join(traceback.format_exception_only(error)).strip()
+    except Exception:
+        return type(error).__name__
+    return _head(text, MAX_SUMMARY_BYTES)
+
+
+def describe(error: BaseException) -> str:
+    """Returns the error and its causes, each with the innermost frames that fit after all messages."""
+    causes = _chain(error)[1:]
+    del causes[MAX_CAUSES // 2 : -MAX_CAUSES // 2]
+    messages = [summarize(error)]
+    messages += (_head(f"\nCaused by: {summarize(cause)}", MAX_CAUSES_BYTES // len(causes)) for cause in causes)
+    space = (MAX_TEXT_BYTES - len("".join(messages).encode())) // len(messages)
+    return "".join(message + _stack(link, space) for message, link in zip(messages, [error, *causes], strict=True))
+
+
+def _chain(error: BaseException) -> list[BaseException]:
+    found: dict[int, BaseException] = {}
+    rest: list[BaseException | None] = [error]
+    while rest:
+        link = rest.pop()
+        if link is None or id(link) in found:
+            continue
+        found[id(link)] = link
+        rest.append(link.__cause__ if link.__suppress_context__ else link.__context__)
+        if sys.version_info >= (3, 11) and isinstance(link, BaseExceptionGroup):  # noqa: F821
+            rest += reversed(link.exceptions)
+    return list(found.values())
+
+
+def _head(text: str, size: int) -> str:
+    return text[:size].encode(errors="replace")[:size].decode(errors="ignore")
+
+
+def _stack(error: BaseException, size: int) -> str:
+    text = b""
+    for frame, line in reversed(list(traceback.walk_tb(error.__traceback__))[-MAX_FRAMES:]):
+        place = f'\n  File "{frame.f_code.co_filename}", line {line}, in {frame.f_code.co_name}'
+        longer = place.encode(errors="replace") + text
+        if len(longer) > size:
+            break
+        text = longer
+    return text.decode()

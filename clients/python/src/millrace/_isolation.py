@@ -1,0 +1,114 @@
+"""Keeps a job that crashes its process from using up the attempts of other jobs.
+
+A suspect is a last attempt that may follow a crash. It runs alone in the process, and is released
+rather than held while other jobs run. Handlers can run for hours, or wait for each other, so every
+wait ends after PATIENCE. Two suspects never run together.
+"""
+
+import asyncio
+import time
+
+import redis
+
+from ._errors import code, is_unsupported
+from ._gate import gate
+from ._group import Group
+from ._lanes import Lane, Lanes
+from ._leases import Lease
+
+PATIENCE = 30.0
+POLL_INTERVAL = 0.05  # the workers of a process share no event loop
+POSTPONE_MS = 1000
+ASK_AGAIN_AFTER = 300.0
+
+_UNREPORTED = (b"timed out: not acknowledged", b"abandoned:")
+
+
+class Isolation:
+    """Each begin_read that permits a read is followed by dispatch or give_way."""
+
+    def __init__(self, group: Group, lanes: Lanes) -> None:
+        self._group = group
+        self._lanes = lanes
+        self._is_reading = False
+        self._drain_ends = 0.0
+        self._may_ask_at = 0.0
+
+    def is_idle(self) -> bool:
+        return not self._is_reading and self._lanes.busy == 0
+
+    async def begin_read(self, free: int) -> int:
+        """Returns how many jobs the worker may read, or 0 after a short pause."""
+        gate.members.add(self)
+        if gate.owner is self:
+            if self._is_drained():
+                return 1
+        else:
+            self._is_reading = True
+            if gate.is_open():
+                return free
+            self._is_reading = False
+        await asyncio.sleep(POLL_INTERVAL)
+        return 0
+
+    async def dispatch(self, leases: list[Lease]) -> None:
+        """Starts or releases the jobs of a read. If it starts a suspect, it waits until the result is stored."""
+        suspects = await self._find_suspects(leases)
+        lanes = self._lanes.split(leases)
+        if not suspects:
+            self._lanes.start(lanes)
+            self.give_way()
+        elif self._close_gate():
+            self._is_reading = False
+            heads = [lane[0] for lane in lanes if lane[0] in suspects]
+            chosen = heads[0] if heads and self._is_drained() else None
+            await self._lanes.release([lease for lease in leases if lease is not chosen])
+            if chosen is not None:
+                await self._run_alone(chosen)
+        else:
+            await self._postpone(lanes, suspects)
+            self.give_way()
+
+    def give_way(self) -> None:
+        self._is_reading = False
+        gate.release(self)
+
+    def close(self) -> None:
+        self.give_way()
+        gate.members.discard(self)
+
+    def _close_gate(self) -> bool:
+        if gate.owner is not self:
+            self._drain_ends = time.monotonic() + PATIENCE
+        return gate.close(self, 2 * PATIENCE)
+
+    def _is_drained(self) -> bool:
+        return gate.is_quiet() or time.monotonic() >= self._drain_ends
+
+    async def _run_alone(self, suspect: Lease) -> None:
+        self._drain_ends = min(self._drain_ends, time.monotonic())
+        gate.close(self, PATIENCE)
+        await asyncio.wait(self._lanes.start([[suspect]], owns_gate=True))
+        if time.monotonic() >= self._drain_ends + PATIENCE:  # a series of suspects must not starve other workers
+            self.give_way()
+            await asyncio.sleep(2 * POLL_INTERVAL)
+        else:
+            gate.close(self, PATIENCE)
+
+    async def _postpone(self, lanes: list[Lane], suspects: set[Lease]) -> None:
+        """Another worker has a suspect. Without a delay, ours would fill every read."""
+        postponed = [lease for lane in lanes if not suspects.isdisjoint(lane) for lease in lane]
+        await self._lanes.release(postponed, ["DELAY", POSTPONE_MS])
+        self._lanes.start([lane for lane in lanes if suspects.isdisjoint(lane)])
+
+    async def _find_suspects(self, leases: list[Lease]) -> set[Lease]:
+        last = [lease for lease in leases if 2 <= self._group.max_attempts <= lease.job.attempt]
+        if not last or not self._group.has_job_records or time.monotonic() < self._may_ask_at:
+            return set(last)
+        try:
+            errors = await self._group.last_errors([lease.job.id for lease in last])
+        except redis.RedisError as error:
+            if code(error) == "NOPERM" or is_unsupported(error):
+                self._may_ask_at = time.monotonic() + ASK_AGAIN_AFTER
+            return set(last)
+        return {lease for lease, text in zip(last, errors, strict=True) if text is None or text.startswith(_UNREPORTED)}

@@ -1,0 +1,101 @@
+"""Runs the jobs of a read. A lane has the jobs of one ORDERBY value, or one job without such a value."""
+
+import asyncio
+from collections.abc import Callable
+
+from ._gate import gate
+from ._group import Group
+from ._handler import Runner
+from ._leases import Lease, Leases
+from ._progress import Progress
+from ._resp import Command
+from ._results import Results
+
+Lane = list[Lease]
+
+
+class Lanes:
+    def __init__(
+        self,
+        group: Group,
+        runner: Runner,
+        leases: Leases,
+        results: Results,
+        progress: Progress,
+        on_done: Callable[[asyncio.Task[None]], None],
+    ) -> None:
+        self._group = group
+        self._runner = runner
+        self._leases = leases
+        self._results = results
+        self._progress = progress
+        self._on_done = on_done
+        self.tasks: dict[asyncio.Task[None], set[str]] = {}
+        self.busy = 0  # jobs in lanes
+        self.slot_freed = runner.slot_freed
+        self.stopping = False  # no further handler starts
+
+    def split(self, leases: list[Lease]) -> list[Lane]:
+        lanes: dict[object, Lane] = {}
+        order_by = self._group.order_by
+        for lease in leases:
+            value = lease if order_by is None else lease.job.fields.get(order_by, lease)
+            lanes.setdefault(value, []).append(lease)
+        return list(lanes.values())
+
+    def start(self, lanes: list[Lane], *, owns_gate: bool = False) -> list[asyncio.Task[None]]:
+        running = {id: task for task, ids in self.tasks.items() for id in ids} if lanes else {}
+        started = []
+        for lane in lanes:
+            ids = {lease.job.id for lease in lane}
+            self.busy += len(lane)
+            task = asyncio.create_task(self._run(lane, {running[id] for id in ids if id in running}, owns_gate))
+            self.tasks[task] = ids
+            task.add_done_callback(self._remove)
+            started.append(task)
+        return started
+
+    async def release(self, leases: list[Lease], options: Command = ()) -> None:
+        """Releases jobs that are in no lane."""
+        await self._results.release(leases, options)
+        for lease in leases:
+            self._leases.forget(lease)
+
+    def _remove(self, task: asyncio.Task[None]) -> None:
+        del self.tasks[task]
+        self._on_done(task)
+
+    async def _run(self, lane: Lane, earlier_deliveries: set[asyncio.Task[None]], owns_gate: bool) -> None:
+        try:
+            if earlier_deliveries:
+                await asyncio.wait(earlier_deliveries)
+            await self._process(lane, owns_gate)
+        finally:
+            for lease in lane:
+                self._leases.forget(lease)
+            self.busy -= len(lane)
+            self.slot_freed.set()
+
+    async def _process(self, lane: Lane, owns_gate: bool) -> None:
+        """Handles jobs in order, and abandons the rest after a failure."""
+        acks = set()
+        failure = None
+        rest = lane[:]
+        while rest and not self.stopping and not rest[0].job.cancelled.is_set() and (owns_gate or gate.is_open()):
+            rest[0].job._on_progress = self._progress.report
+            outcome = await self._runner.run(rest[0].job)
+            failure = outcome.failure
+            if not outcome.returned or rest[0].revoked:
+                break
+            acks.add(self._results.ack(rest.pop(0), outcome.value))
+        for ack in acks:
+            await ack
+        if not rest:
+            return
+        await self._progress.wait_until_sent(rest[0].job)
+        if failure is None:
+            await self._results.release(rest)
+            return
+        # The later jobs go first. After the failure is stored, they could already be delivered again.
+        await self._results.release(rest[1:])
+        await self._results.fail(rest[0], failure)

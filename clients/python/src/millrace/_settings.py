@@ -1,0 +1,120 @@
+"""Turns the options of a worker into those of XQ.ALTER."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from ._job import MAX_DELAY_MS, Duration, check, check_count, check_flag, check_name, milliseconds
+from ._resp import Command
+
+
+@dataclass(frozen=True, kw_only=True)
+class Retention:
+    """Limits of the stream. None keeps the value on the server."""
+
+    max_len: int | None = None
+    max_age: Duration | None = None
+    max_bytes: int | None = None
+    acked: bool = True
+    """Deletes only the jobs that every group has finished."""
+    refuse: int | None = None
+    """At this many entries, add fails with FULL."""
+    refuse_bytes: int | None = None
+
+
+def _ack_wait(name: str, value: Duration) -> int:
+    ms = milliseconds(name, value)
+    check(100 <= ms <= MAX_DELAY_MS, name, "from 0.1 seconds to 30 days", value)
+    return ms
+
+
+def _limit(name: str, value: int) -> int:
+    check(type(value) is int and value >= 0, name, "an integer, 0 or more", value)
+    return value
+
+
+def _backoff(name: str, value: tuple[Duration, Duration]) -> list[int]:
+    check(isinstance(value, tuple | list) and len(value) == 2, name, "(first, longest)", value)
+    return [milliseconds(name, delay) for delay in value]
+
+
+def _rate(name: str, value: tuple[int, Duration]) -> list[int]:
+    check(isinstance(value, tuple | list) and len(value) == 2, name, "(jobs, period)", value)
+    return [check_count(name, value[0]), milliseconds(name, value[1])]
+
+
+# The server's name of an option is ours in upper case, without underscores.
+_CONVERTERS: dict[str, Callable[[str, Any], Any]] = {
+    "ack_wait": _ack_wait,
+    "acked": check_flag,
+    "backoff": _backoff,
+    "batch": check_count,
+    "consumer_idle": milliseconds,
+    "exclusive": check_flag,
+    "expire": milliseconds,
+    "fair_by": check_name,
+    "history": milliseconds,
+    "history_bytes": check_count,
+    "key_limit": check_count,
+    "key_rate": _rate,
+    "max_age": milliseconds,
+    "max_bytes": _limit,
+    "max_in_flight": check_count,
+    "max_len": _limit,
+    "order_by": check_name,
+    "per_shard": check_flag,
+    "priority_by": check_name,
+    "rate": _rate,
+    "refuse": check_count,
+    "refuse_bytes": check_count,
+}
+
+
+def _words(options: dict[str, Any]) -> Command:
+    words: list[str | int] = []
+    unset = []
+    for name, value in options.items():
+        if value is None:
+            continue
+        token = name.replace("_", "").upper()
+        match _CONVERTERS[name](name, value):
+            case True:
+                words.append(token)
+            case False:
+                unset.append(token)
+            case list(arguments):
+                words += [token, *arguments]
+            case argument:
+                words += [token, argument]
+    return [*words, "UNSET", *unset] if unset else words
+
+
+class Settings:
+    """The settings that a program names. None keeps the value on the server."""
+
+    def __init__(
+        self,
+        *,
+        max_attempts: int | None,
+        dead_letter: str | None,
+        retention: Retention | None,
+        per_shard: bool | None,
+        **options: Any,
+    ) -> None:
+        self.names_ack_wait = options["ack_wait"] is not None
+        self.names_consumer_idle = options["consumer_idle"] is not None
+        # An option that needs feature level 6, if one is named.
+        self.newest = next((name for name in ("history", "history_bytes") if options[name] is not None), None)
+        self._max_attempts = None if max_attempts is None else check_count("max_attempts", max_attempts)
+        self._dead_letter = None if dead_letter is None else check_name("dead_letter", dead_letter)
+        check(dead_letter is None or max_attempts is not None, "max_attempts", "set along with dead_letter", None)
+        check(isinstance(retention, Retention | None), "retention", "a millrace.Retention", retention)
+        confirmation = {"per_shard": per_shard or None}
+        self._options = _words(options | confirmation)
+        self.retention = () if retention is None else _words(vars(retention) | confirmation)
+
+    def options(self, current_dead_letter: str) -> Command:
+        """Returns the options of XQ.ALTER."""
+        if self._max_attempts is None:
+            return self._options
+        return ["DEADLETTER", self._max_attempts, self._dead_letter or current_dead_letter, *self._options]

@@ -1,0 +1,174 @@
+"""Looks up jobs and their numbers, and waits for results."""
+
+import dataclasses
+import re
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+import redis
+
+from ._errors import backoff, is_missing, is_transient, is_unsupported, name_key, needs_upgrade
+from ._job import PicklableError, decode
+from ._link import Link
+from ._resp import Command, pairs
+from ._sender import Sender
+
+BLOCK_MS = 2000
+MAX_BLOCKED = 8  # further waits poll
+WAIT_CONNECTIONS = MAX_BLOCKED + 4
+
+_ACTIVE = {"waiting", "running", "retrying"}
+
+
+@dataclasses.dataclass(frozen=True)
+class JobStatus:
+    """The reply of XQ.JOB. What does not apply is None. Times are Unix times in seconds."""
+
+    id: str | None = None
+    state: str = "unknown"
+    """scheduled, waiting, running, retrying, parked, done, dead, cancelled or unknown."""
+    attempts: int | None = None
+    consumer: str | None = None
+    due: float | None = None
+    finished: float | None = None
+    error: str | None = None
+    progress: str | None = None
+    result: str | None = None
+    dead_id: str | None = None
+    redriven_as: str | None = None
+    revision: str | None = None
+
+
+@dataclasses.dataclass(frozen=True)
+class Counts:
+    """The jobs of a group. dead and done are totals since its creation. A retry that is due counts as waiting."""
+
+    waiting: int = 0
+    running: int = 0
+    retrying: int = 0
+    parked: int = 0
+    scheduled: int = 0
+    dead: int = 0
+    done: int = 0
+
+
+class JobFailedError(PicklableError):
+    """The job is dead, parked, cancelled or unknown. The attribute job has its status."""
+
+    def __init__(self, id: str, job: JobStatus) -> None:
+        unknown = "it never existed, or has no record; the worker's option history keeps finished jobs"
+        reason = unknown if job.state == "unknown" else job.error
+        super().__init__(f"job {id!r} is {job.state}" + (f": {reason}" if reason else ""))
+        self.job = job
+
+
+def is_entry_id(id: str) -> bool:
+    match = re.fullmatch(r"([0-9]{1,20})-([0-9]{1,20})", id)
+    return match is not None and all(int(part) < 1 << 64 for part in match.groups())
+
+
+def _lacks_queue(error: BaseException) -> bool:
+    """No worker has created the group yet, or it is about to set ACKWAIT."""
+    return is_missing(error) or "not a work queue" in str(error)
+
+
+def _parse(reply: list[Any]) -> JobStatus:
+    found = {decode(name).replace("-", "_"): value for name, value in pairs(reply).items()}
+    values: dict[str, Any] = {}
+    for field in dataclasses.fields(JobStatus):
+        value = found[field.name]
+        if field.name in ("due", "finished") and value is not None:
+            value /= 1000
+        values[field.name] = decode(value) if isinstance(value, bytes) else value
+    return JobStatus(**values)
+
+
+class Statuses:
+    def __init__(self, sender: Sender, group: str, waits: Link) -> None:
+        self._sender = sender
+        self._group = group
+        self._waits = waits
+        self._lookup: Command = ["XQ.JOB", sender.stream, group]
+        self._blocked: set[object] = set()
+
+    async def job(self, id: str, caller: str) -> JobStatus:
+        try:
+            return await self._find(id, caller, self._sender.read)
+        except redis.ResponseError as error:
+            if _lacks_queue(error):
+                return JobStatus()
+            raise
+
+    async def result(self, id: str, deadline: float) -> str | None:
+        pauses = backoff()
+        last: object = "the server has not replied"
+        while time.monotonic() < deadline:
+            try:
+                job = await self._find(id, "result", lambda command: self._waits.call(command, deadline))
+                id = job.id or id  # the name of a recurring schedule moves on to its next job
+                last = f"it is {job.state}"
+                while job.state in _ACTIVE and len(self._blocked) < MAX_BLOCKED:
+                    job = await self._block(id, deadline)
+                    last = f"it is {job.state}"
+                if job.state == "done":
+                    return job.result
+                if job.redriven_as is not None:
+                    id = job.redriven_as
+                elif job.state not in _ACTIVE and job.state != "scheduled":
+                    raise JobFailedError(id, job)
+            except redis.RedisError as error:
+                name_key(error, self._sender.stream)
+                if not is_transient(error) and not _lacks_queue(error) and not str(error).startswith("UNBLOCKED"):
+                    raise
+                if time.monotonic() < deadline:
+                    last = str(error)
+            await self._waits.sleep(min(next(pauses), deadline - time.monotonic()))
+        raise TimeoutError(f"timed out waiting for the result of job {id!r}: {last}")
+
+    async def counts(self) -> Counts:
+        info = await self._info(self._group) or await self._info()
+        if info is None:
+            return Counts()
+        group = next((group for group in map(pairs, info[b"groups"]) if decode(group[b"name"]) == self._group), None)
+        if group is None:  # a worker creates it at the first entry
+            return Counts(waiting=info[b"length"], scheduled=info[b"scheduled"])
+        parked = group.get(b"parked", 0)
+        return Counts(
+            waiting=group[b"lag"] + group[b"pending"] - group[b"in-flight"] - group[b"held"] - parked,
+            running=group[b"in-flight"],
+            retrying=group[b"held"],
+            parked=parked,
+            scheduled=info[b"scheduled"],
+            dead=group[b"dead"],
+            done=group[b"acked"],
+        )
+
+    async def _info(self, *group: str) -> dict[bytes, Any] | None:
+        try:
+            return pairs(await self._sender.read(["XQ.INFO", self._sender.stream, *group]))
+        except redis.ResponseError as error:
+            if is_missing(error):
+                return None
+            raise
+
+    async def _find(self, id: str, caller: str, call: Callable[[Command], Awaitable[Any]]) -> JobStatus:
+        """The name of a schedule can look like an entry ID, as 2027-01 does."""
+        try:
+            job = _parse(await call([*self._lookup, id])) if is_entry_id(id) else None
+            if job is not None and job.state != "unknown":
+                return job
+            named = _parse(await call([*self._lookup, "NAME", id]))
+        except redis.ResponseError as error:
+            if is_unsupported(error):
+                raise needs_upgrade(f"queue.{caller}") from error
+            raise
+        return job if job is not None and named.state == "unknown" else named
+
+    async def _block(self, id: str, deadline: float) -> JobStatus:
+        token = object()
+        self._blocked.add(token)
+        try:
+            return _parse(await self._waits.call([*self._lookup, id, "BLOCK", BLOCK_MS], deadline))
+        finally:
+            self._blocked.discard(token)

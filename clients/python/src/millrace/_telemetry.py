@@ -1,0 +1,108 @@
+"""Spans and metrics for OpenTelemetry, with the names of the Go library. It is imported only on request."""
+
+import contextlib
+import importlib
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from ._failure import summarize
+from ._job import Job, PermanentError, check_flag
+
+MESSAGE_COUNT = "messaging.batch.message_count"
+
+
+def _api(module: str) -> Any:
+    return importlib.import_module(f"opentelemetry.{module}")
+
+
+@dataclass
+class Operation:
+    span: Any
+    durations: Any
+    attributes: dict[str, str]
+    began: float
+
+    def activate(self) -> None:
+        """Makes the span current, in a context that ends with the handler."""
+        _api("context").attach(_api("trace").set_span_in_context(self.span))
+
+    def end_attempt(self, error: BaseException | None, is_counted: bool) -> None:
+        kind = "hopeless" if isinstance(error, PermanentError) else "failed"
+        self.end(error, kind if is_counted else "blameless")
+
+    def end(self, error: BaseException | None = None, kind: str = "") -> None:
+        attributes = self.attributes
+        if error is not None:
+            attributes = attributes | {"error.type": kind}
+            trace = _api("trace")
+            self.span.set_status(trace.Status(trace.StatusCode.ERROR, summarize(error)))
+        self.durations.record(time.monotonic() - self.began, attributes)
+        self.span.end()
+
+
+class Telemetry:
+    def __init__(self, stream: str) -> None:
+        self._stream = stream
+        self._trace = _api("trace")
+        self._tracer = self._trace.get_tracer("millrace")
+        self._w3c = _api("trace.propagation.tracecontext").TraceContextTextMapPropagator()
+        histogram = _api("metrics").get_meter("millrace").create_histogram
+        self._sends = histogram("messaging.client.operation.duration", "s", "Duration of publish operations.")
+        self._handlers = histogram("messaging.process.duration", "s", "Duration of message handlers.")
+        self._lag = histogram("messaging.process.lag", "s", "Age of a message when its handler started.")
+
+    @contextlib.contextmanager
+    def send(self, count: int) -> Iterator[list[bytes]]:
+        """Yields the names and values of the fields that carry the trace."""
+        attributes = self._attributes("send")
+        span = self._tracer.start_span(
+            f"send {self._stream}", kind=self._trace.SpanKind.PRODUCER, attributes={**attributes, MESSAGE_COUNT: count}
+        )
+        operation = Operation(span, self._sends, attributes, time.monotonic())
+        fields: dict[str, str] = {}
+        self._w3c.inject(fields, self._trace.set_span_in_context(span))
+        try:
+            yield [word.encode() for pair in fields.items() for word in pair]
+        except BaseException as error:
+            operation.end(error, type(error).__name__)
+            raise
+        operation.end()
+
+    def process(self, job: Job) -> Operation:
+        attributes = self._attributes("process")
+        parent = self._w3c.extract(job.fields)
+        sender = self._trace.get_current_span(parent).get_span_context()
+        span = self._tracer.start_span(
+            f"process {self._stream}",
+            context=parent,
+            kind=self._trace.SpanKind.CONSUMER,
+            links=[self._trace.Link(sender)] if sender.is_valid else [],
+            attributes={**attributes, "messaging.message.id": job.id, "messaging.message.attempt": job.attempt},
+        )
+        added = int(job.id.partition("-")[0]) / 1000
+        self._lag.record(max(time.time() - added, 0), attributes)
+        return Operation(span, self._handlers, attributes, time.monotonic())
+
+    def _attributes(self, operation: str) -> dict[str, str]:
+        return {"messaging.destination.name": self._stream, "messaging.operation.type": operation}
+
+
+def load_telemetry(enabled: bool, stream: str) -> Telemetry | None:
+    try:
+        return Telemetry(stream) if check_flag("telemetry", enabled) else None
+    except ImportError as error:
+        raise ImportError("the option telemetry needs the package opentelemetry-api") from error
+
+
+def sending(telemetry: Telemetry | None, count: int) -> contextlib.AbstractContextManager[list[bytes]]:
+    return telemetry.send(count) if telemetry else contextlib.nullcontext([])
+
+
+def with_trace(words: list[bytes], trace: list[bytes]) -> list[bytes]:
+    """Replaces the trace of a job, which has one if a handler passes its own fields on."""
+    if not trace:
+        return words
+    fields = zip(words[::2], words[1::2], strict=True)
+    return [word for pair in fields if pair[0] not in (b"traceparent", b"tracestate") for word in pair] + trace
