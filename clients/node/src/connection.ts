@@ -1,7 +1,8 @@
 import type { ConnectionOptions as TlsOptions } from 'node:tls'
-import { createClient, ErrorReply, RESP_TYPES } from 'redis'
-import { codeOf, ConnectionError, isFatal, isTlsRejection, needsReconnect, textOf } from './errors.js'
+import { codeOf, ConnectionError, isFatal, textOf } from './errors.js'
+import { type Endpoint, Link, onlyReply, type Ticket } from './link.js'
 import { check, checkKeys, checkName } from './options.js'
+import { type Command, encode, ErrorReply } from './resp.js'
 
 export interface SentinelOptions {
   /** The server's `sentinel-name`. Default: `mymaster`. */
@@ -26,113 +27,6 @@ export const CONNECTION_OPTIONS = ['url', 'sentinel', 'tls']
 /** How long a node may stay silent, in milliseconds. A frozen node closes no connection. */
 export const TIMEOUT = 5000
 const SENTINEL_TIMEOUT = 1000
-const AS_BYTES = { typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer } }
-
-export type Command = (string | Buffer)[]
-
-interface Endpoint {
-  host: string
-  port: number
-  tls?: TlsOptions
-  username?: string
-  password?: string
-  database?: number
-}
-
-// createClient builds a class whenever its options change, which blocks the event loop for tens of
-// milliseconds. So all connections are duplicates of one client, which never connects.
-let template: ReturnType<typeof createTemplate> | undefined
-
-function createTemplate() {
-  return createClient({
-    RESP: 2,
-    disableClientInfo: true,
-    disableOfflineQueue: true,
-    commandOptions: { timeout: undefined },
-  })
-}
-
-/** One TCP connection. It never reconnects, so node-redis cannot send a command twice. */
-class Link {
-  proxying?: Promise<unknown>
-  readonly #address: string
-  readonly #client
-  readonly #socket = new AbortController() // unlike destroy, also ends a TCP or TLS handshake
-  #failure?: unknown
-  #waiting = 0
-  #closeWhenIdle = false // closing at once would lose the replies to other commands
-  #silentHalves = 0
-  #watchdog?: NodeJS.Timeout
-
-  constructor({ host, port, tls, ...login }: Endpoint, readonly timeout: () => number) {
-    const socket = { host, port, reconnectStrategy: false as const, signal: this.#socket.signal }
-    this.#address = `${host}:${port}`
-    template ??= createTemplate()
-    this.#client = template.duplicate({ ...login, socket: tls ? { ...tls, ...socket, tls: true } : socket })
-    this.#client.on('error', (error: unknown) => { this.#failure ??= error })
-  }
-
-  get usable(): boolean {
-    return this.#client.isReady
-  }
-
-  async connect(): Promise<void> {
-    await this.#watch(this.#client.connect(), false)
-  }
-
-  send<T>(command: Command): Promise<T> {
-    const sent = this.usable
-    return this.#watch(this.#client.sendCommand<T>(command, AS_BYTES), sent)
-  }
-
-  destroy(reason = 'the connection was closed'): void {
-    this.#failure ??= reason
-    if (this.#client.isOpen) {
-      const connected = this.usable
-      this.#client.destroy()
-      if (!connected) {
-        this.#socket.abort()
-      }
-    }
-  }
-
-  /** Awaits a reply. The timeout counts from the latest reply, so a long pipeline can finish. */
-  async #watch<T>(reply: Promise<T>, sent: boolean): Promise<T> {
-    if (this.#waiting++ === 0) {
-      // In two halves, so that a blocked event loop is not mistaken for a frozen node.
-      const timeout = this.timeout()
-      this.#watchdog = setInterval(() => {
-        if (++this.#silentHalves === 2) {
-          this.destroy(`no reply within ${timeout} ms`)
-        }
-      }, timeout / 2)
-    }
-    try {
-      return await reply
-    } catch (error) {
-      if (error instanceof ErrorReply) {
-        this.#closeWhenIdle ||= needsReconnect(error)
-        throw error
-      }
-      const cause = this.#failure ?? error
-      const text = `connection to ${this.#address}: ${textOf(cause).trim()}`
-      if (isTlsRejection(cause)) { // in TLS 1.3, this can follow the handshake
-        throw new Error(`${text} (TLS failed; check the port and the certificates)`, { cause: error })
-      }
-      throw new ConnectionError(text, sent, { cause: error })
-    } finally {
-      this.#silentHalves = 0
-      if (--this.#waiting === 0) {
-        clearInterval(this.#watchdog)
-        if (this.#closeWhenIdle) {
-          this.destroy()
-        }
-      } else {
-        this.#watchdog?.refresh()
-      }
-    }
-  }
-}
 
 /** Sends each command at most once. After a failure, the next command finds the node again. */
 export class Connection {
@@ -159,6 +53,11 @@ export class Connection {
     }
   }
 
+  /** Whether a reply is arriving. */
+  get receiving(): boolean {
+    return this.#link?.receiving ?? false
+  }
+
   /** Connects, unless the connection is open. */
   connect(): Link | Promise<Link> {
     if (!this.#opening && this.#link?.usable) {
@@ -168,14 +67,16 @@ export class Connection {
   }
 
   /** Returns the reply, with strings as bytes. Throws the server's error or a ConnectionError. */
-  async send<T>(command: Command): Promise<T> {
+  send<T>(command: Command, ticket?: Ticket): Promise<T> {
+    return this.exchange(encode(command), 1, ticket).then(onlyReply<T>)
+  }
+
+  /** Returns the replies to encoded commands. Several must be idempotent: MOVED repeats them all. */
+  async exchange(payload: string | Buffer, commands: number, ticket?: Ticket): Promise<unknown[]> {
     const link = await this.connect()
-    try {
-      return await link.send<T>(command)
-    } catch (error) {
-      if (codeOf(error) !== 'MOVED') {
-        throw error
-      }
+    const replies = await link.exchange(payload, commands, ticket)
+    if (!replies.some(reply => reply instanceof ErrorReply && codeOf(reply) === 'MOVED')) {
+      return replies
     }
     try {
       await (link.proxying ??= link.send(['MILLRACE', 'PROXY']))
@@ -183,7 +84,7 @@ export class Connection {
       link.destroy()
       throw error instanceof ConnectionError ? new ConnectionError(error.message, false) : error
     }
-    return link.send<T>(command)
+    return link.exchange(payload, commands, ticket)
   }
 
   close(): void {
@@ -192,6 +93,7 @@ export class Connection {
   }
 
   async #open(): Promise<Link> {
+    await this.#link?.closed // it may still be receiving its last replies
     const master = this.#sentinels.length > 0 ? await this.#findMaster() : {}
     return this.#dial({ ...this.#endpoint, ...master }, () => this.timeout)
   }
@@ -242,8 +144,16 @@ function parseUrl(text: string, tls?: TlsOptions): Endpoint {
     host: url.hostname.replace(/^\[|\]$/g, ''),
     port: Number(url.port || 6379),
     tls: url.protocol === 'rediss:' ? tls ?? {} : undefined,
-    username: decodeURIComponent(url.username) || undefined,
-    password: decodeURIComponent(url.password) || undefined,
+    username: decodeLogin(url.username),
+    password: decodeLogin(url.password),
     database: Number(url.pathname.slice(1)),
+  }
+}
+
+function decodeLogin(text: string): string | undefined {
+  try {
+    return decodeURIComponent(text) || undefined
+  } catch {
+    throw new TypeError('url must have a percent-encoded user and password: write % as %25')
   }
 }

@@ -1,16 +1,30 @@
 import { randomBytes } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { hostname } from 'node:os'
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { clearInterval, setInterval } from 'node:timers'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Connection, type ConnectionOptions, TIMEOUT } from './connection.js'
-import { codeOf, isFatal, mayHaveRun, PermanentError, RetryAfter, retryPause, textOf } from './errors.js'
+import { codeOf, isFatal, mayHaveRun, needingUpgrade, needsReconnect, retryOf, retryPause } from './errors.js'
+import { encodeLimited } from './fields.js'
 import type { Group } from './group.js'
 import { type Entry, Lease } from './job.js'
+import { type Command, ErrorReply } from './resp.js'
+import { parseStatus } from './status.js'
+import { now, pause } from './time.js'
 
 /** How long a read waits for jobs, in milliseconds, and so how long it can delay a shutdown. */
 const BLOCK = 500
 const PENDING_PAGE = 1000
-const MAX_ERROR_LENGTH = 2000
+const MAX_READ_SIZE = 1 << 20
+const MAX_RESULT = 64 << 10
+const PROGRESS_INTERVAL = 100
+/** How long XQ.JOB is not sent after the server has rejected it, in milliseconds. */
+const LOOKUP_PAUSE = 300_000
+/** The server's errors for an attempt whose worker has reported nothing. */
+const UNREPORTED = /^(timed out: not acknowledged|abandoned:)/
+
+/** Receives an error that costs only a result or a progress, and a description of that loss. */
+type Warn = (loss: string, error: unknown) => void
 
 /**
  * The server side of a worker: it reads jobs, keeps them alive, and stores their results.
@@ -18,7 +32,8 @@ const MAX_ERROR_LENGTH = 2000
  * Invariants:
  *
  *  1. Heartbeats cover a job from its delivery until its result is stored.
- *  2. No result is sent for a job that is known to be lost.
+ *  2. No result is sent for a job that is known to be lost. It is only released, because a
+ *     cancelled job blocks its ORDERBY value until then.
  *  3. XQ.NACK cannot name a delivery. So if the server may already have taken a job back, its
  *     XQ.NACK is never in flight together with a read, which could deliver the job again.
  */
@@ -28,6 +43,7 @@ export class Consumer {
   readonly held = new Map<string, Lease>()
   readonly #group: Group
   readonly #report: (error: unknown) => void
+  readonly #warn: Warn
   readonly #reads: Connection
   readonly #results: Connection
   readonly #heartbeats: Connection
@@ -37,12 +53,15 @@ export class Consumer {
   #acks?: { leases: Lease[], stored: Promise<void> }
   #recoverAt = Infinity // when to look for the jobs of a lost reply
   #timer?: NodeJS.Timeout
+  #lookUpAt = 0
   #touching = false
+  #touchingArrivals = false
   #refreshing = false
 
   /** `report` receives the errors of heartbeats and results. */
-  constructor(group: Group, options: ConnectionOptions, report: (error: unknown) => void) {
+  constructor(group: Group, options: ConnectionOptions, report: (error: unknown) => void, warn: Warn) {
     this.#group = group
+    this.#warn = warn
     this.#report = error => {
       if (!this.#closed.signal.aborted) {
         report(error)
@@ -66,7 +85,7 @@ export class Consumer {
       await this.#recoverLostReply()
       const { stream, name, ackWait } = this.#group
       // In a work queue, CLAIM only adds the delivery counts to the reply.
-      const options = ['COUNT', count, 'BLOCK', BLOCK, 'CLAIM', ackWait].map(String)
+      const options = ['COUNT', count, 'MAXSIZE', MAX_READ_SIZE, 'BLOCK', BLOCK, 'CLAIM', ackWait].map(String)
       const command = ['XREADGROUP', 'GROUP', name, this.name, ...options, 'STREAMS', stream, '>']
       try {
         const reply = await this.#reads.send<[Buffer, Entry[]][] | null>(command)
@@ -76,6 +95,41 @@ export class Consumer {
           this.#recoverAt = 0
         }
         throw error
+      }
+    })
+  }
+
+  /** Returns the jobs in their last attempt whose previous attempt may have ended in a crash. */
+  async suspects(leases: Lease[]): Promise<Lease[]> {
+    const { maxAttempts } = this.#group
+    const last = leases.filter(lease => maxAttempts >= 2 && lease.job.attempt >= maxAttempts)
+    if (last.length === 0 || now() < this.#lookUpAt) {
+      return last
+    }
+    const reported = await Promise.all(last.map(lease => this.#followsReportedFailure(lease)))
+    return last.filter((_, i) => !reported[i])
+  }
+
+  /** Acknowledges a job with its result, or without it if the result cannot be stored. */
+  ackWith(lease: Lease, value: unknown): Promise<void> {
+    const { stream, name } = this.#group
+    const warn = (error: unknown) => this.#warn(`job ${lease.job.id} is acknowledged without its result`, error)
+    let result: string | Buffer
+    try {
+      result = encodeLimited('the result', value, MAX_RESULT)
+    } catch (error) {
+      warn(error)
+      return this.ack(lease)
+    }
+    return this.#store([lease], async () => {
+      try {
+        await this.#send([lease], ids => ['XQ.ACK', stream, name, ...ids, result])
+      } catch (error) {
+        if (needsReconnect(error)) {
+          throw error
+        }
+        warn(needingUpgrade('a result', error))
+        await this.#send([lease], ids => ['XACK', stream, name, ...ids])
       }
     })
   }
@@ -95,17 +149,21 @@ export class Consumer {
     return this.#acks.stored
   }
 
-  fail(lease: Lease, error: Error): Promise<void> {
-    const mode = error instanceof PermanentError ? 'FATAL' : 'FAIL'
-    const delay = error instanceof RetryAfter ? ['DELAY', String(error.delay)] : []
-    const text = textOf(error).slice(0, MAX_ERROR_LENGTH)
+  fail(lease: Lease, thrown: unknown, text: string): Promise<void> {
+    const requested = retryOf(thrown)
+    const mode = requested === 'never' ? 'FATAL' : 'FAIL'
+    const delay = typeof requested === 'number' ? ['DELAY', String(requested)] : []
     const send = () => this.#send([lease], ids => [...this.#nack(mode, ids), ...delay, 'ERROR', text])
     return this.#store([lease], retry => retry || this.#isOverdue(lease) ? this.#inTurn(send) : send())
   }
 
   /** Returns jobs to the group without using up an attempt. */
-  release(leases: Lease[]): Promise<void> {
-    return this.#store(leases, () => this.#inTurn(() => this.#send(leases, ids => this.#nack('SILENT', ids))))
+  async release(leases: Lease[], delay?: number): Promise<void> {
+    if (leases.some(lease => lease.lost)) {
+      await this.#inTurn(() => this.#releaseLost(leases)).catch(() => {}) // ACKWAIT releases them too
+    }
+    const command = (ids: string[]) => [...this.#nack('SILENT', ids), ...delay ? ['DELAY', String(delay)] : []]
+    await this.#store(leases, () => this.#inTurn(() => this.#send(leases, command)))
   }
 
   /** Deletes the consumer if it has no jobs, which lets a standby of EXCLUSIVE take over at once. */
@@ -125,14 +183,60 @@ export class Consumer {
   }
 
   #hold(entry: Entry): Lease {
-    const lease = new Lease(entry)
+    const lease = new Lease(entry, lease => void this.#sendProgress(lease))
     this.held.get(lease.job.id)?.lose()
     this.held.set(lease.job.id, lease)
     return lease
   }
 
+  async #followsReportedFailure({ job }: Lease): Promise<boolean> {
+    try {
+      const { error } = parseStatus(await this.#reads.send(['XQ.JOB', this.#group.stream, this.#group.name, job.id]))
+      return error !== null && !UNREPORTED.test(error)
+    } catch (error) {
+      if (error instanceof ErrorReply && isFatal(error)) {
+        this.#lookUpAt = now() + LOOKUP_PAUSE
+      }
+      return false
+    }
+  }
+
+  /** Progress uses the connection of the results, so that it arrives before the end of its attempt. */
+  async #sendProgress(lease: Lease): Promise<void> {
+    const { signal } = this.#closed
+    const isCurrent = () => !lease.ended && !lease.cancelled && !signal.aborted
+    let sent: string | Buffer | undefined
+    for (let failures = 0; isCurrent() && lease.progress !== sent;) {
+      try {
+        await this.#results.connect()
+        sent = lease.progress ?? ''
+        if (isCurrent()) {
+          const ticket = { sendBefore: lease.renewed + this.#group.ackWait, sent: false }
+          await this.#results.send([...this.#touchCommand([lease.job.id]), 'PROGRESS', sent], ticket)
+        }
+        await pause(PROGRESS_INTERVAL, signal)
+      } catch (error) {
+        if (needsReconnect(error)) {
+          sent = undefined
+        } else {
+          sent = lease.progress
+          this.#warn(`the progress of job ${lease.job.id} is not stored`, needingUpgrade('progress', error))
+        }
+        await pause(retryPause(failures++), signal)
+      }
+    }
+    lease.progress = undefined
+  }
+
+  async #releaseLost(leases: Lease[]): Promise<void> {
+    const latest = leases.filter(lease => lease.lost && this.held.get(lease.job.id) === lease)
+    if (latest.length > 0) {
+      await this.#results.send(this.#nack('SILENT', latest.map(lease => lease.job.id)))
+    }
+  }
+
   #isOverdue(lease: Lease): boolean {
-    return performance.now() - lease.renewed >= this.#group.ackWait
+    return now() - lease.renewed >= this.#group.ackWait
   }
 
   #inTurn<T>(action: () => Promise<T>): Promise<T> {
@@ -145,7 +249,11 @@ export class Consumer {
     return ['XQ.NACK', this.#group.stream, this.#group.name, this.name, mode, 'IDS', String(ids.length), ...ids]
   }
 
-  async #send(leases: Lease[], command: (ids: string[]) => string[]): Promise<void> {
+  #touchCommand(ids: string[]): string[] {
+    return ['XQ.TOUCH', this.#group.stream, this.#group.name, this.name, 'IDS', String(ids.length), ...ids]
+  }
+
+  async #send(leases: Lease[], command: (ids: string[]) => Command): Promise<void> {
     await this.#results.connect() // can take seconds, in which a job can be lost
     const ids = leases.filter(lease => !lease.lost).map(lease => lease.job.id)
     if (ids.length > 0) {
@@ -169,7 +277,7 @@ export class Consumer {
           break
         }
       }
-      await sleep(retryPause(failures), undefined, { signal }).catch(() => {})
+      await pause(retryPause(failures), signal)
     }
     for (const lease of leases) {
       if (this.held.get(lease.job.id) === lease) {
@@ -180,7 +288,7 @@ export class Consumer {
 
   /** Releases the jobs of a read whose reply was lost, so that they do not wait for ACKWAIT. */
   async #recoverLostReply(): Promise<void> {
-    if (performance.now() < this.#recoverAt) {
+    if (now() < this.#recoverAt) {
       return
     }
     try {
@@ -190,24 +298,32 @@ export class Consumer {
       if (this.#group.sequential || isFatal(error)) {
         throw error
       }
-      this.#recoverAt = performance.now() + TIMEOUT // a topic's other shards can still deliver
+      this.#recoverAt = now() + TIMEOUT // a topic's other shards can still deliver
     }
   }
 
   /** Releases the consumer's pending jobs that the worker does not hold, and counts the others. */
   async #releaseUnheld(): Promise<number> {
-    const { stream, name } = this.#group
     let kept = 0
-    for (let from = '-'; ;) {
-      const command = ['XPENDING', stream, name, from, '+', String(PENDING_PAGE), this.name]
-      const ids = (await this.#reads.send<Buffer[][]>(command)).map(([id]) => id.toString())
+    for await (const ids of this.#pending(this.#reads)) {
       const unheld = ids.filter(id => this.held.get(id)?.lost ?? true)
       if (unheld.length > 0) {
         await this.#reads.send(this.#nack('SILENT', unheld))
       }
       kept += ids.length - unheld.length
+    }
+    return kept
+  }
+
+  /** Returns the IDs of the consumer's pending jobs, in pages. */
+  async *#pending(connection: Connection): AsyncGenerator<string[]> {
+    const { stream, name } = this.#group
+    for (let from = '-'; ;) {
+      const command = ['XPENDING', stream, name, from, '+', String(PENDING_PAGE), this.name]
+      const ids = (await connection.send<Buffer[][]>(command)).map(([id]) => id.toString())
+      yield ids
       if (ids.length < PENDING_PAGE) {
-        return kept
+        return
       }
       from = `(${ids[ids.length - 1]}`
     }
@@ -230,19 +346,20 @@ export class Consumer {
     if (!this.#touching && leases.length > 0) {
       void this.#touch(leases)
     }
+    if (!this.#touchingArrivals && this.#reads.receiving) {
+      void this.#touchArrivals()
+    }
     if (!this.#refreshing) {
       void this.#refresh()
     }
   }
 
   async #touch(leases: Lease[]): Promise<void> {
-    const { stream, name } = this.#group
     const ids = leases.map(lease => lease.job.id)
-    const sent = performance.now()
+    const sent = now()
     this.#touching = true
     try {
-      const command = ['XQ.TOUCH', stream, name, this.name, 'IDS', String(ids.length), ...ids]
-      const owned = await this.#heartbeats.send<number[]>(command)
+      const owned = await this.#heartbeats.send<number[]>(this.#touchCommand(ids))
       for (const [i, lease] of leases.entries()) {
         if (owned[i] === 1) {
           lease.renewed = sent
@@ -259,6 +376,21 @@ export class Consumer {
     } finally {
       this.#touching = false
     }
+  }
+
+  /** Renews the jobs of a reply that is still arriving, so that a slow link uses up no attempt. */
+  async #touchArrivals(): Promise<void> {
+    this.#touchingArrivals = true
+    try {
+      for await (const ids of this.#pending(this.#settings)) {
+        if (ids.length > 0) {
+          await this.#settings.send(this.#touchCommand(ids))
+        }
+      }
+    } catch {
+      // The next heartbeat tries again, and the read reports an outage.
+    }
+    this.#touchingArrivals = false
   }
 
   async #refresh(): Promise<void> {

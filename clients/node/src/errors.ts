@@ -1,12 +1,22 @@
-import { inspect } from 'node:util'
+import { inspect, types } from 'node:util'
 import { checkDuration } from './options.js'
 
 /** The longest ACKWAIT, and the longest DELAY of XQ.NACK: 30 days. */
 export const MAX_DELAY = 2_592_000_000
 
+/** Like the global type, which a project with a target before ES2022 lacks. */
+interface ErrorOptions {
+  cause?: unknown
+}
+
 /** Thrown by a handler if the job must not be retried. It becomes a dead letter, or is parked. */
 export class PermanentError extends Error {
   override name = 'PermanentError'
+
+  constructor(message?: string, options?: ErrorOptions) {
+    super(message, options)
+    markStack(this, 'never')
+  }
 }
 
 /** Thrown by a handler to retry the job after `delay` milliseconds. The attempt counts. */
@@ -18,6 +28,45 @@ export class RetryAfter extends Error {
     super(message, options)
     checkDuration('the delay of RetryAfter', delay)
     this.delay = Math.min(Math.ceil(delay), MAX_DELAY)
+    markStack(this, this.delay)
+  }
+}
+
+/** An error that is posted to another thread loses its class and its properties, but not its stack. */
+function markStack(error: Error, retry: number | 'never'): void {
+  error.stack = String(error.stack).replace(/^\w*/, `${error.name} [millrace retry=${retry}]`)
+}
+
+/** Returns the retry that a handler requests, also from another thread or copy of the package. */
+export function retryOf(thrown: unknown): number | 'never' | undefined {
+  try {
+    if (thrown instanceof PermanentError) {
+      return 'never'
+    }
+    if (thrown instanceof RetryAfter) {
+      return thrown.delay
+    }
+    // An uncaught error keeps its name, but Node can put the source line before its stack.
+    const { name, stack = '' } = thrown as Error
+    const mark = /^(PermanentError|RetryAfter) \[millrace retry=(never|\d+)\]/m.exec(stack)
+    const retry = mark && (mark.index === 0 || mark[1] === name) ? mark[2] : undefined
+    return retry === 'never' || retry === undefined ? retry : Math.min(Number(retry), MAX_DELAY)
+  } catch { // a handler can throw any value
+    return undefined
+  }
+}
+
+/** A call or a handler has exceeded its option `timeout`. */
+export class TimeoutError extends Error {
+  override name = 'TimeoutError'
+}
+
+/** addMany has stored the first `added` jobs, perhaps some of the next `uncertain`, and no others. */
+export class AddManyError extends Error {
+  override name = 'AddManyError'
+
+  constructor(message: string, readonly added: number, readonly uncertain: number, options?: ErrorOptions) {
+    super(message, options)
   }
 }
 
@@ -37,13 +86,13 @@ export class ConnectionError extends Error {
 
 /** Reports whether a certificate or a handshake was rejected. Other TLS errors are outages. */
 export function isTlsRejection(error: unknown): boolean {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : ''
+  const code = isError(error) && 'code' in error ? String(error.code) : ''
   return /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)|^ERR_OSSL_|^ERR_SSL_.*(UNKNOWN_CA|HANDSHAKE_FAILURE|_VERSION)/.test(code)
 }
 
 /** Returns the first word of the server's error reply, or '' for any other error. */
 export function codeOf(error: unknown): string {
-  return error instanceof Error ? /^[A-Z]+(?= |$)/.exec(error.message)?.[0] ?? '' : ''
+  return isError(error) ? /^[A-Z]+(?= |$)/.exec(error.message)?.[0] ?? '' : ''
 }
 
 /** Adds the key to a WRONGTYPE reply, which lacks it. Returns any other error unchanged. */
@@ -52,6 +101,21 @@ export function namingKey(error: unknown, key: string): unknown {
     return error
   }
   return new Error(`${textOf(error)}: key "${key}" is not a stream; use another name`, { cause: error })
+}
+
+/** Explains the error of a server that lacks a feature of 0.6. Returns any other error unchanged. */
+export function needingUpgrade(feature: string, error: unknown): unknown {
+  if (!/^ERR .*(unknown command|syntax error|level)/.test(textOf(error))) {
+    return error
+  }
+  return new Error(`${feature} needs Millrace 0.6, at feature level 6: ${textOf(error)}`, { cause: error })
+}
+
+/** Throws the error, unless it means that the stream or the group does not exist. */
+export function ignoreMissing(error: unknown): undefined {
+  if (codeOf(error) !== 'NOGROUP' && textOf(error) !== 'ERR no such key') {
+    throw error
+  }
 }
 
 /** Reports whether the command that failed with this error may have been applied. */
@@ -77,17 +141,26 @@ export function isFatal(error: unknown): boolean {
   return !isOutage(error) && codes.includes(codeOf(error))
 }
 
+/** In Jest, the errors of Node's own modules are not instances of the global Error. */
+export function isError(thrown: unknown): thrown is Error {
+  return types.isNativeError(thrown) || thrown instanceof Error
+}
+
 /** Describes any thrown value. */
 export function textOf(thrown: unknown): string {
-  if (thrown instanceof AggregateError && !thrown.message) {
-    return thrown.errors.map(textOf).join('; ')
+  try {
+    if (isError(thrown) && !thrown.message && 'errors' in thrown && Array.isArray(thrown.errors)) {
+      return thrown.errors.map(textOf).join('; ')
+    }
+    const text: unknown = isError(thrown) ? thrown.message || thrown.name : thrown
+    return typeof text === 'string' ? text : inspect(text)
+  } catch {
+    return 'an error whose message cannot be read'
   }
-  const text: unknown = thrown instanceof Error ? thrown.message || thrown.name : thrown
-  return typeof text === 'string' ? text : inspect(text)
 }
 
 export function toError(thrown: unknown): Error {
-  return thrown instanceof Error ? thrown : new Error(textOf(thrown), { cause: thrown })
+  return isError(thrown) ? thrown : new Error(textOf(thrown), { cause: thrown })
 }
 
 /** Returns the pause in milliseconds after a number of failures in a row. */

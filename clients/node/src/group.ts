@@ -1,29 +1,11 @@
 import type { Connection } from './connection.js'
-import { codeOf, isFatal, MAX_DELAY, namingKey, textOf } from './errors.js'
-import { type Lease, pairs } from './job.js'
-import { check, checkCount, checkDuration, checkName } from './options.js'
-
-/** Settings of the consumer group, for all its workers. Those left out keep their values. */
-export interface GroupSettings {
-  /** Redelivers a job after this many milliseconds without a heartbeat. For a new group: 30,000. */
-  ackWait?: number
-  /** Moves a job to the dead-letter queue after this many attempts. For a new group: no limit. */
-  maxAttempts?: number
-  /** The dead-letter queue of `maxAttempts`. Default: the current one, or `{name}.dead`. */
-  deadLetter?: string
-  /** The retry delay in milliseconds, which doubles from `first` up to `longest`. */
-  backoff?: [first: number, longest: number]
-  /** Runs jobs with the same value in this field one at a time, in order. */
-  orderBy?: string
-  /** Lets one read return this many jobs of an `orderBy` value. */
-  batch?: number
-  /** Delivers all jobs to one worker at a time, in order. */
-  exclusive?: boolean
-}
-
-export const GROUP_SETTINGS = ['ackWait', 'maxAttempts', 'deadLetter', 'backoff', 'orderBy', 'batch', 'exclusive']
+import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, needingUpgrade, textOf } from './errors.js'
+import type { Lease } from './job.js'
+import { type Command, field } from './resp.js'
+import { type GroupSettings, groupWords, retentionWords } from './settings.js'
 
 const DEFAULT_ACK_WAIT = 30_000
+const DEFAULT_CONSUMER_IDLE = 3_600_000
 
 /** A group that does not exist. The server checks permissions and settings before it reports that. */
 const MISSING_GROUP = 'millrace-settings-check'
@@ -36,14 +18,19 @@ const VALUES: Record<string, number> = {
 /** Creates and configures a consumer group, and follows the settings that concern a worker. */
 export class Group {
   ackWait = DEFAULT_ACK_WAIT
+  /** The limit of DEADLETTER, or 0. */
+  maxAttempts = 0
+  #created = false // by this worker, and still without its settings
   #orderBy?: Buffer
   #exclusive = false
   readonly #named: GroupSettings
   readonly #words: string[]
+  readonly #retention: string[]
 
   constructor(readonly stream: string, readonly name: string, named: GroupSettings) {
     this.#named = { ...named }
-    this.#words = settingWords(named)
+    this.#words = groupWords(named)
+    this.#retention = retentionWords(named)
   }
 
   /** Whether all jobs are in one order. */
@@ -53,21 +40,23 @@ export class Group {
 
   /** Creates the group if necessary, and sends the settings that the program has named. */
   async setUp(connection: Connection): Promise<void> {
-    let created = false
     try {
       let info = await this.#info(connection).catch(ignoreMissing)
       if (!info) {
-        created = await this.#create(connection)
+        await this.#create(connection)
         info = await this.#info(connection)
       }
       const words = this.#changes(info.settings, info.used)
       if (words.length > 0) {
-        await connection.send(['XQ.ALTER', this.stream, 'GROUP', this.name, ...words])
+        await this.#alter(connection, ['GROUP', this.name, ...words])
       }
-      created = false
+      this.#created = false
+      if (this.#retention.length > 0) { // only now, since ACKED protects the jobs of existing groups
+        await this.#alter(connection, this.#retention)
+      }
       await this.refresh(connection)
     } catch (error) {
-      if (created && isFatal(error)) { // below feature level 5, the server checks no values in advance
+      if (this.#created && isFatal(error)) { // below feature level 5, the server checks no values in advance
         const left = `group "${this.name}" of "${this.stream}" was created without its settings`
         throw new Error(`${textOf(error)}; ${left}: correct them, or delete the group`, { cause: error })
       }
@@ -75,24 +64,36 @@ export class Group {
     }
   }
 
-  /** Creates the group if the server accepts its settings. Returns false if another client was first. */
-  async #create(connection: Connection): Promise<boolean> {
+  /** Creates the group if the server accepts its settings, unless another client is first. */
+  async #create(connection: Connection): Promise<void> {
     const words = this.#changes(new Map(), false)
-    await connection.send(['XQ.ALTER', this.stream, 'GROUP', MISSING_GROUP, ...words]).catch(ignoreMissing)
+    await this.#alter(connection, ['GROUP', MISSING_GROUP, ...words]).catch(ignoreMissing)
     try {
       await connection.send(['XGROUP', 'CREATE', this.stream, this.name, '0', 'MKSTREAM'])
-      return true
+      this.#created = true
     } catch (error) {
+      this.#created ||= mayHaveRun(error)
       if (codeOf(error) !== 'BUSYGROUP') {
         throw error
       }
-      return false
+    }
+  }
+
+  async #alter(connection: Connection, words: Command): Promise<void> {
+    try {
+      await connection.send(['XQ.ALTER', this.stream, ...words])
+    } catch (error) {
+      if (textOf(error).endsWith('add PERSHARD')) {
+        throw new Error(`${textOf(error)} with the option perShard`, { cause: error })
+      }
+      const option = (['history', 'historyBytes'] as const).find(name => this.#named[name] !== undefined)
+      throw option ? needingUpgrade(`the option ${option}`, error) : error
     }
   }
 
   /** Returns the words of XQ.ALTER for a group that has these settings. */
   #changes(settings: Map<string, Buffer[]>, used: boolean): (string | Buffer)[] {
-    const { ackWait, maxAttempts, deadLetter, exclusive } = this.#named
+    const { ackWait, maxAttempts, deadLetter, consumerIdle, exclusive } = this.#named
     const words: (string | Buffer)[] = [...this.#words]
     if (ackWait === undefined && !settings.has('ACKWAIT')) {
       if (used) {
@@ -106,6 +107,9 @@ export class Group {
       const usual = hasTag ? `${this.stream}.dead` : `{${this.stream}}.dead`
       words.push('DEADLETTER', String(maxAttempts), deadLetter ?? settings.get('DEADLETTER')?.[1] ?? usual)
     }
+    if (this.#created && consumerIdle === undefined && !settings.has('CONSUMERIDLE')) {
+      words.push('CONSUMERIDLE', String(DEFAULT_CONSUMER_IDLE))
+    }
     if (exclusive !== undefined) {
       words.push(...exclusive ? ['EXCLUSIVE'] : ['UNSET', 'EXCLUSIVE'])
     }
@@ -115,6 +119,7 @@ export class Group {
   async refresh(connection: Connection): Promise<void> {
     const { settings } = await this.#info(connection)
     this.ackWait = Number(settings.get('ACKWAIT')?.[0].toString() ?? this.ackWait)
+    this.maxAttempts = Number(settings.get('DEADLETTER')?.[0].toString() ?? 0)
     this.#orderBy = settings.get('ORDERBY')?.[0]
     this.#exclusive = settings.has('EXCLUSIVE')
   }
@@ -145,43 +150,4 @@ export class Group {
     const used = field(group, 'deliveries') !== 0 || field(group, 'pending') !== 0
     return { settings, used }
   }
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (codeOf(error) !== 'NOGROUP' && textOf(error) !== 'ERR no such key') {
-    throw error
-  }
-}
-
-function field(reply: unknown[], name: string): unknown {
-  return pairs(reply).find(([key]) => String(key) === name)?.[1]
-}
-
-/** Checks all settings, and returns the XQ.ALTER words of those that need no further context. */
-function settingWords(named: GroupSettings): string[] {
-  const { ackWait, maxAttempts, deadLetter, backoff, orderBy, batch, exclusive } = named
-  const words: (string | number)[] = []
-  if (ackWait !== undefined) {
-    words.push('ACKWAIT', checkDuration('ackWait', ackWait))
-    check(ackWait >= 100 && ackWait <= MAX_DELAY, 'ackWait', 'from 100 milliseconds to 30 days', ackWait)
-  }
-  if (backoff !== undefined) {
-    check(Array.isArray(backoff) && backoff.length === 2, 'backoff', '[first, longest]', backoff)
-    words.push('BACKOFF', ...backoff.map(delay => checkDuration('backoff', delay)))
-  }
-  if (orderBy !== undefined) {
-    words.push('ORDERBY', checkName('orderBy', orderBy))
-  }
-  if (batch !== undefined) {
-    words.push('BATCH', checkCount('batch', batch))
-  }
-  if (maxAttempts !== undefined) {
-    checkCount('maxAttempts', maxAttempts)
-  }
-  if (deadLetter !== undefined) {
-    checkName('deadLetter', deadLetter)
-    check(maxAttempts !== undefined, 'maxAttempts', 'set along with deadLetter', maxAttempts)
-  }
-  check(exclusive === undefined || typeof exclusive === 'boolean', 'exclusive', 'a boolean', exclusive)
-  return words.map(String)
 }

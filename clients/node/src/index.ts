@@ -1,6 +1,9 @@
+// The package is CommonJS only, so that import and require share its classes and its state.
+/// <reference types="node" preserve="true" />
 export type { ConnectionOptions, SentinelOptions } from './connection.js'
-export { PermanentError, RetryAfter, UnknownOutcomeError } from './errors.js'
-export type { GroupSettings } from './group.js'
+export { AddManyError, PermanentError, RetryAfter, TimeoutError, UnknownOutcomeError } from './errors.js'
 export type { Job } from './job.js'
-export { type AddOptions, Queue } from './queue.js'
+export { type AddManyOptions, type AddOptions, Queue, type QueueOptions, type ResultOptions } from './queue.js'
+export type { GroupSettings, Retention } from './settings.js'
+export { type Counts, JobFailedError, type JobState, type JobStatus } from './status.js'
 export { type Handler, Worker, type WorkerOptions } from './worker.js'

@@ -1,5 +1,8 @@
-import type { Command } from './connection.js'
-import { check } from './options.js'
+import { encodeLimited } from './fields.js'
+import { pairs } from './resp.js'
+import { now } from './time.js'
+
+const MAX_PROGRESS = 1 << 10
 
 /** One delivery of a stream entry. */
 export interface Job {
@@ -11,8 +14,13 @@ export interface Job {
   readonly raw: [name: Buffer, value: Buffer][]
   /** 1 for the first attempt. */
   readonly attempt: number
-  /** Aborted if the worker has lost the job, or the timeout of `close` has passed. */
+  /** Aborted if the job is cancelled, times out or is lost, or the timeout of `close` has passed. */
   readonly signal: AbortSignal
+  /**
+   * Reports the progress of this attempt, for `queue.job`. The value is encoded like a field, in at
+   * most 1 KiB. It is sent in the background, and a later value replaces one that is still waiting.
+   */
+  readonly progress: (value: unknown) => void
 }
 
 /** An entry in the reply to XREADGROUP with CLAIM. */
@@ -22,19 +30,23 @@ export type Entry = [id: Buffer, fields: Buffer[] | null, idle: number, earlierD
 export class Lease {
   readonly job: Job
   /** When the server last confirmed that the worker owns the job. */
-  renewed = performance.now()
+  renewed = now()
   /** The worker is known not to own this delivery, so it must send no result. */
   lost = false
   /** The handler was told to stop, or must not start. */
   cancelled = false
   /** The handler has ended, or will never start. */
   ended = false
+  /** The handler was cancelled by its timeout, so the attempt counts. */
+  timedOut = false
+  /** The latest progress, while it is being sent. */
+  progress?: string | Buffer
   readonly #abort = new AbortController()
 
-  constructor([id, flat, , earlierDeliveries]: Entry) {
+  constructor([id, flat, , earlierDeliveries]: Entry, sendProgress: (lease: Lease) => void) {
     const raw = pairs(flat ?? [])
     const abort = this.#abort
-    this.job = {
+    const job = {
       id: id.toString(),
       // Unlike an assignment, fromEntries makes __proto__ an ordinary field.
       fields: Object.fromEntries(raw.map(([name, value]) => [name.toString(), value.toString()])),
@@ -42,6 +54,15 @@ export class Lease {
       attempt: Number(earlierDeliveries) + 1,
       get signal() { return abort.signal }, // Node creates it on first use, which is slow
     }
+    const progress = (value: unknown) => {
+      const sending = this.progress !== undefined
+      this.progress = encodeLimited('the progress', value, MAX_PROGRESS)
+      if (!sending) {
+        sendProgress(this)
+      }
+    }
+    // Not enumerable, because a job with a function could not be posted to a thread.
+    this.job = Object.defineProperty(job, 'progress', { value: progress }) as Job
   }
 
   cancel(reason: string): void {
@@ -55,38 +76,4 @@ export class Lease {
     this.lost = true
     this.cancel('this worker no longer owns it')
   }
-}
-
-export function pairs<T>(flat: T[]): [T, T][] {
-  const all: [T, T][] = []
-  for (let i = 0; i < flat.length; i += 2) {
-    all.push([flat[i], flat[i + 1]])
-  }
-  return all
-}
-
-/** Returns the names and values of a new entry. As in JSON, undefined values are left out. */
-export function encodeFields(fields: object): Command {
-  const isRecord = Object.prototype.toString.call(fields) === '[object Object]'
-  check(isRecord, 'a job', 'an object of fields', fields)
-  const flat = Object.entries(fields)
-    .filter(([, value]) => value !== undefined)
-    .flatMap(([name, value]) => [name, encodeValue(name, value)])
-  check(flat.length > 0, 'a job', 'an object with at least one field', fields)
-  return flat
-}
-
-function encodeValue(name: string, value: unknown): string | Buffer {
-  if (value instanceof Uint8Array) {
-    return Buffer.from(value) // a copy, so that a retry sends the same bytes
-  }
-  if (typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint') {
-    return String(value)
-  }
-  if (value instanceof Date) {
-    return value.toISOString()
-  }
-  const json = value instanceof Map || value instanceof Set ? undefined : JSON.stringify(value)
-  check(json !== undefined, `field "${name}"`, 'a string, bytes or a JSON value', value)
-  return json as string
 }

@@ -24,6 +24,16 @@ export function checkDuration(name: string, value: number): number {
   return Math.ceil(value)
 }
 
+export function checkTimeout(value: number): number {
+  check(typeof value === 'number' && value > 0, 'timeout', 'a positive number of milliseconds', value)
+  return value
+}
+
+export function checkFlag(name: string, value: boolean | undefined): boolean | undefined {
+  check(value === undefined || typeof value === 'boolean', name, 'a boolean', value)
+  return value
+}
+
 /** Rejects unknown options: a misspelled one would silently turn off a guarantee. */
 export function checkKeys(owner: string, options: object, known: string[]): void {
   if (typeof options !== 'object' || options === null) {

@@ -1,113 +1,237 @@
 import { randomUUID } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { type Command, Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
-import { isOutage, mayHaveRun, namingKey, retryPause, textOf, UnknownOutcomeError } from './errors.js'
-import { encodeFields } from './job.js'
-import { checkDuration, checkKeys, checkName } from './options.js'
+import { Bulk } from './bulk.js'
+import { CALL_TIMEOUT, Caller } from './caller.js'
+import { Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
+import { needingUpgrade } from './errors.js'
+import { encodeFields } from './fields.js'
+import type { Ticket } from './link.js'
+import { Lookups } from './lookups.js'
+import { check, checkDuration, checkKeys, checkName, checkTimeout } from './options.js'
+import type { Command } from './resp.js'
+import { type Counts, isEntryId, type JobStatus } from './status.js'
+import { Telemetry } from './telemetry.js'
+import { now } from './time.js'
+
+export interface QueueOptions extends ConnectionOptions {
+  /** The consumer group that `job`, `result` and `counts` describe. Default: `workers`. */
+  group?: string
+  /** Records OpenTelemetry spans and metrics, and adds the fields `traceparent` and `tracestate`. */
+  telemetry?: boolean
+}
 
 export interface AddOptions {
   /**
    * A deduplication ID. A job with the same ID is not added again within the stream's
-   * deduplication window, 100 s by default. With `delay` or `cron`, it names the schedule.
+   * deduplication window, 100 s by default. With `delay`, `every` or `cron`, it names the schedule.
    */
   id?: string
   /** Adds the job after this many milliseconds, unless one with this `id` is still waiting. */
   delay?: number
+  /**
+   * Adds the job at this interval in milliseconds, first after `delay` or else after one interval.
+   * Needs an `id`. Repeating the call with the same interval keeps the due time.
+   */
+  every?: number
   /** Adds the job whenever this cron rule matches. Needs an `id`, whose schedule it replaces. */
   cron?: string
   /** The IANA time zone of `cron`. Default: UTC. */
   timeZone?: string
+  /** The deadline of the call in milliseconds, including connecting and retries. Default: 30,000. */
+  timeout?: number
 }
 
-/** How long a call is retried, in milliseconds. It is well within the deduplication window. */
-const RETRY_FOR = 30_000
+export interface AddManyOptions<Fields> {
+  /** Returns the deduplication ID of a job, as in `add`. */
+  id?: (fields: Fields) => string
+  /** The deadline of each batch in milliseconds. Default: 30,000. */
+  timeout?: number
+}
+
+export interface ResultOptions {
+  /** Throws TimeoutError after this many milliseconds. Default: no limit. */
+  timeout?: number
+  /** Ends the wait, but not the job. */
+  signal?: AbortSignal
+}
 
 /** The IDMP producer of jobs with a deduplication ID. The Python package uses the same. */
 const SHARED_PRODUCER = 'jobs'
 
-/** Adds jobs to a stream or a topic. It connects on first use. */
+/** Adds jobs to a stream or a topic, and follows them. It connects on first use. */
 export class Queue {
   readonly name: string
   readonly #connection: Connection
+  readonly #caller: Caller
+  readonly #lookups: Lookups
+  readonly #telemetry?: Telemetry
   readonly #producer = randomUUID()
   readonly #calls = new Set<Promise<unknown>>()
   #added = 0
-  #closed = false
+  #closed?: Error
 
-  constructor(name: string, options: ConnectionOptions = {}) {
-    checkKeys('Queue', options, CONNECTION_OPTIONS)
+  constructor(name: string, options: QueueOptions = {}) {
+    checkKeys('Queue', options, [...CONNECTION_OPTIONS, 'group', 'telemetry'])
     this.name = checkName('the name of the queue', name)
     this.#connection = new Connection(options)
+    this.#caller = new Caller(name, this.#connection)
+    this.#lookups = new Lookups(name, checkName('group', options.group ?? 'workers'), options)
+    this.#telemetry = Telemetry.ifEnabled(options.telemetry, name)
   }
 
   /**
    * Adds a job, and returns its entry ID, or the name of its schedule. Strings and bytes are stored
-   * as they are, other values as JSON. It retries through an outage for 30 s without adding a
+   * as they are, other values as JSON. It retries through an outage until `timeout` without adding a
    * duplicate, and throws UnknownOutcomeError if it cannot find out whether the job was added.
    */
-  async add(fields: object, options: AddOptions = {}): Promise<string> {
-    checkKeys('add', options, ['id', 'delay', 'cron', 'timeZone'])
-    const entry = ['*', ...encodeFields(fields)]
-    const id = options.id === undefined ? undefined : checkName('id', options.id)
-    const delay = checkDuration('delay', options.delay ?? 0)
-    if (options.cron !== undefined) {
-      if (id === undefined || options.delay !== undefined) {
-        throw new TypeError('cron needs an id, which names the schedule, and cannot have a delay')
-      }
-      const zone = options.timeZone === undefined ? [] : ['TZ', checkName('timeZone', options.timeZone)]
-      const rule = ['CRON', checkName('cron', options.cron), ...zone]
-      await this.#call(`schedule "${id}"`, () => ['XQ.SCHEDULE', this.name, id, ...rule, ...entry])
-      return id
-    }
-    if (options.timeZone !== undefined) {
-      throw new TypeError('timeZone applies only to cron')
-    }
-    if (delay > 0) {
-      return this.#addDelayed(id ?? randomUUID(), delay, entry)
-    }
-    const identity = id === undefined ? [this.#producer, String(++this.#added)] : [SHARED_PRODUCER, id]
-    const { reply } = await this.#call<Buffer>('the job', () => ['XADD', this.name, 'IDMP', ...identity, ...entry])
-    return reply.toString()
+  add(fields: object, options: AddOptions = {}): Promise<string> {
+    const add = (trace?: object) => this.#add(fields, options, trace)
+    return this.#track(() => this.#telemetry?.send(add) ?? add())
+  }
+
+  /**
+   * Adds any number of jobs in order and in bounded memory, and returns their number. It retries
+   * like `add`. After a failure it throws AddManyError, which counts the jobs that were added.
+   */
+  async addMany<Fields extends object>(
+    jobs: Iterable<Fields> | AsyncIterable<Fields>,
+    options: AddManyOptions<Fields> = {},
+  ): Promise<number> {
+    checkKeys('addMany', options, ['id', 'timeout'])
+    const { id, timeout = CALL_TIMEOUT } = options
+    check(Symbol.iterator in Object(jobs) || Symbol.asyncIterator in Object(jobs), 'the jobs', 'iterable', jobs)
+    check(id === undefined || typeof id === 'function', 'id', 'a function', id)
+    const bulk = new Bulk(this.#caller, checkTimeout(timeout))
+    const add = (trace?: object) => bulk.run(jobs, fields => (
+      this.#xadd(encodeFields(fields, trace), id && checkName('id', id(fields)))
+    ))
+    return this.#track(() => this.#telemetry?.send(add, () => bulk.added) ?? add())
+  }
+
+  /** Returns the status of a job, by the ID or name that `add` has returned. */
+  job(id: string): Promise<JobStatus> {
+    return this.#track(() => this.#lookups.job(checkName('id', id)).catch((error: unknown) => {
+      throw needingUpgrade('job', error)
+    }))
+  }
+
+  /**
+   * Waits until a job is done, also through outages, and returns its result, or null if it has none.
+   * Throws JobFailedError if the job ends otherwise. The workers need the option `history`.
+   */
+  async result(id: string, options: ResultOptions = {}): Promise<string | null> {
+    checkKeys('result', options, ['timeout', 'signal'])
+    this.#checkOpen()
+    return this.#lookups.result(checkName('id', id), checkTimeout(options.timeout ?? Infinity), options.signal)
+  }
+
+  /** Returns the number of jobs in each state. */
+  counts(): Promise<Counts> {
+    return this.#track(() => this.#lookups.counts())
   }
 
   /** Cancels a delayed or recurring job. Returns false if none with this ID is waiting. */
-  async cancel(id: string): Promise<boolean> {
-    checkName('id', id)
-    const what = `the cancellation of "${id}"`
-    const { reply, repeated } = await this.#call<number>(what, () => ['XQ.CANCEL', this.name, id])
-    if (reply === 0 && repeated) {
-      throw this.#unknown(what, 'a reply was lost, and the job is no longer scheduled')
-    }
-    return reply > 0
+  cancel(id: string): Promise<boolean> {
+    return this.#track(() => this.#cancel(checkName('id', id)))
   }
 
-  /** Waits for the calls in progress, and closes the connection. */
+  /**
+   * Cancels a scheduled, waiting or running job for all groups, and returns whether it did. The job
+   * may already have run in part. Its handler's signal is aborted at the next heartbeat.
+   */
+  abort(id: string): Promise<boolean> {
+    return this.#track(() => this.#abort(checkName('id', id)).catch((error: unknown) => {
+      throw needingUpgrade('abort', error)
+    }))
+  }
+
+  /** Waits for the calls in progress, rejects the waits of `result`, and closes the connections. */
   async close(): Promise<void> {
-    this.#closed = true
+    this.#closed ??= new Error(`queue "${this.name}" is closed`)
     await Promise.allSettled(this.#calls)
+    this.#lookups.close(this.#closed)
     this.#connection.close()
   }
 
-  /** NX detects a repetition only until the job is due, because its name is then free again. */
-  async #addDelayed(name: string, delay: number, entry: Command): Promise<string> {
-    const what = `delayed job "${name}"`
-    const due = performance.now() + delay
-    const command = () => {
-      const left = Math.min(Math.max(Math.ceil(due - performance.now()), 0), delay)
-      return ['XQ.SCHEDULE', this.name, name, 'NX', 'IN', String(left), ...entry]
+  #add(fields: object, options: AddOptions, trace?: object): Promise<string> {
+    checkKeys('add', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout'])
+    const id = options.id === undefined ? undefined : checkName('id', options.id)
+    const delay = checkDuration('delay', options.delay ?? 0)
+    const timeout = checkTimeout(options.timeout ?? CALL_TIMEOUT)
+    const rule = recurrence(options)
+    if (rule && id) { // without the trace, which would never end
+      const command = ['XQ.SCHEDULE', this.name, id, ...rule, '*', ...encodeFields(fields)]
+      return this.#caller.write(`schedule "${id}"`, command, timeout).then(() => id)
     }
-    const { reply, repeated } = await this.#call<number>(what, command, due)
-    if (reply === 1 && repeated && performance.now() >= due) {
-      throw this.#unknown(what, 'a retry ended after the due time, so the job may run twice')
+    const entry = encodeFields(fields, trace)
+    if (delay > 0) {
+      return this.#addDelayed(id ?? randomUUID(), delay, entry, timeout)
+    }
+    const command = this.#xadd(entry, id)
+    return this.#caller.deduplicated('the job', 1, timeout, ticket => this.#connection.send(command, ticket)).then(String)
+  }
+
+  #xadd(entry: Command, id?: string): Command {
+    const producer = id === undefined ? this.#producer : SHARED_PRODUCER
+    return ['XADD', this.name, 'IDMP', producer, id ?? String(++this.#added), '*', ...entry]
+  }
+
+  /** NX detects a repetition only until the job is due, because its name is then free again. */
+  async #addDelayed(name: string, delay: number, entry: Command, timeout: number): Promise<string> {
+    const what = `delayed job "${name}"`
+    const due = now() + delay
+    const send = (ticket: Ticket) => {
+      const left = Math.min(Math.max(Math.ceil(due - now()), 0), delay)
+      return this.#connection.send(['XQ.SCHEDULE', this.name, name, 'NX', 'IN', String(left), '*', ...entry], ticket)
+    }
+    const { reply, repeated } = await this.#caller.call({ what, timeout, send, resendBefore: () => due })
+    if (reply === 1 && repeated && now() >= due) {
+      throw this.#caller.unknown(what, 'a retry ended after the due time, so the job may run twice')
     }
     return name
   }
 
-  async #call<T>(what: string, command: () => Command, due = Infinity) {
-    if (this.#closed) {
-      throw new Error(`queue "${this.name}" is closed`)
+  async #cancel(name: string): Promise<boolean> {
+    const what = `the cancellation of "${name}"`
+    const { reply, repeated } = await this.#caller.write<number>(what, ['XQ.CANCEL', this.name, name])
+    if (reply === 0 && repeated) {
+      throw this.#caller.unknown(what, 'a reply was lost, and the job is no longer scheduled')
     }
-    const call = this.#retry<T>(what, command, due)
+    return reply > 0
+  }
+
+  async #abort(id: string): Promise<boolean> {
+    if ((isEntryId(id) && await this.#abortEntry(id)) || await this.#cancel(id)) {
+      return true
+    }
+    let job = await this.#lookups.job(id) // a schedule or a redrive may have added another entry
+    while (job.redrivenAs) {
+      job = await this.#lookups.job(job.redrivenAs)
+    }
+    return job.id !== null && job.id !== id && this.#abortEntry(job.id)
+  }
+
+  async #abortEntry(id: string): Promise<boolean> {
+    const what = `the cancellation of job ${id}`
+    const { reply: [aborted], repeated } = await this.#caller.write<number[]>(what, ['XQ.ABORT', this.name, id])
+    if (aborted === 1 || !repeated) {
+      return aborted === 1
+    }
+    const state = await this.#lookups.job(id).then(job => job.state, () => 'unknown')
+    if (state === 'unknown') {
+      throw this.#caller.unknown(what, 'a reply was lost, and the job has no record')
+    }
+    return state === 'cancelled'
+  }
+
+  #checkOpen(): void {
+    if (this.#closed) {
+      throw new Error(this.#closed.message)
+    }
+  }
+
+  async #track<T>(start: () => Promise<T>): Promise<T> {
+    this.#checkOpen()
+    const call = start()
     this.#calls.add(call)
     try {
       return await call
@@ -115,38 +239,26 @@ export class Queue {
       this.#calls.delete(call)
     }
   }
+}
 
-  /** Sends a command until it gets a reply. Once it may have run, it is not sent after `due`. */
-  async #retry<T>(what: string, command: () => Command, due: number) {
-    let deadline = performance.now() + RETRY_FOR
-    let repeated = false // an earlier attempt may have run
-    let failure: unknown
-    for (let failures = 0; performance.now() < deadline; failures++) {
-      try {
-        if (failures > 0) {
-          await this.#connection.connect() // can take seconds, so check the deadline again
-          if (performance.now() >= deadline) {
-            break
-          }
-        }
-        return { reply: await this.#connection.send<T>(command()), repeated }
-      } catch (error) {
-        failure = error
-      }
-      if (mayHaveRun(failure)) {
-        repeated = true
-        deadline = Math.min(deadline, due)
-      }
-      if (!isOutage(failure)) {
-        break
-      }
-      await sleep(retryPause(failures))
+/** Returns the words of XQ.SCHEDULE for a recurring job, or undefined for any other. */
+function recurrence({ id, delay, every, cron, timeZone }: AddOptions): string[] | undefined {
+  if (cron !== undefined) {
+    if (id === undefined || delay !== undefined || every !== undefined) {
+      throw new TypeError('cron needs an id, which names the schedule, and cannot have a delay or every')
     }
-    throw repeated ? this.#unknown(what, failure) : namingKey(failure, this.name)
+    const zone = timeZone === undefined ? [] : ['TZ', checkName('timeZone', timeZone)]
+    return ['CRON', checkName('cron', cron), ...zone]
   }
-
-  #unknown(what: string, cause: unknown): Error {
-    const text = `queue "${this.name}": the outcome of ${what} is unknown: ${textOf(cause)}`
-    return new UnknownOutcomeError(text, { cause })
+  if (timeZone !== undefined) {
+    throw new TypeError('timeZone applies only to cron')
   }
+  if (every === undefined) {
+    return undefined
+  }
+  if (id === undefined) {
+    throw new TypeError('every needs an id, which names the schedule')
+  }
+  check(checkDuration('every', every) >= 1000, 'every', 'at least 1000 milliseconds', every)
+  return ['IN', Math.ceil(delay ?? every), 'EVERY', Math.ceil(every), 'KEEPDUE'].map(String)
 }

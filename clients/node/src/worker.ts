@@ -3,11 +3,21 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
 import { Consumer } from './consumer.js'
 import { codeOf, isFatal, retryPause, textOf, toError } from './errors.js'
-import { Group, GROUP_SETTINGS, type GroupSettings } from './group.js'
+import { describeFailure } from './failure.js'
+import { gate } from './gate.js'
+import { Group } from './group.js'
+import { Intake } from './intake.js'
 import type { Job, Lease } from './job.js'
-import { check, checkCount, checkDuration, checkKeys, checkName } from './options.js'
+import { check, checkCount, checkDuration, checkKeys, checkName, checkTimeout } from './options.js'
+import { limits, Runner } from './runner.js'
+import { GROUP_SETTINGS, type GroupSettings } from './settings.js'
+import { Telemetry } from './telemetry.js'
+import { deferred, now, within } from './time.js'
 
-/** Processes a job. Returning acknowledges it; throwing fails the attempt. */
+/**
+ * Processes a job. Returning acknowledges it; throwing fails the attempt. With the option `history`,
+ * the return value is the job's result.
+ */
 export type Handler = (job: Job) => unknown
 
 export interface WorkerOptions extends ConnectionOptions, GroupSettings {
@@ -15,21 +25,27 @@ export interface WorkerOptions extends ConnectionOptions, GroupSettings {
   group?: string
   /** How many jobs run at once. Default: 1. */
   concurrency?: number
+  /**
+   * Aborts the job's signal after this many milliseconds. The attempt fails unless the handler returns
+   * within 5 s more. A handler that ignores the signal keeps its slot; if all slots are held that way
+   * for 60 s, the worker ends with an error. Default: no limit.
+   */
+  timeout?: number
+  /** Records OpenTelemetry spans and metrics, and continues the trace of each job. */
+  telemetry?: boolean
 }
 
 interface Events {
-  /** An outage, which the worker survives, or the error that ends it. */
+  /** A problem that the worker survives, such as an outage, or the error that ends it. */
   error: [error: Error]
-  /** A handler has thrown. */
+  /** A handler has thrown, or timed out. */
   failed: [job: Job, error: Error]
 }
 
 // In milliseconds.
 const DRAIN = 25_000 // for running handlers, by default
-const GRACE = 5000 // for cancelled handlers, and for their results
 const LEAVE = 2000 // for deleting the consumer
 const REPEAT_ERRORS = 10_000 // between reports of the same error
-const LONGEST_TIMER = 2 ** 31 - 1
 
 /**
  * Runs a handler for each job of a stream or a topic, from its construction until `close`.
@@ -39,7 +55,9 @@ const LONGEST_TIMER = 2 ** 31 - 1
  */
 export class Worker extends EventEmitter<Events> {
   readonly name: string
-  readonly #handler: Handler
+  readonly #runner: Runner
+  readonly #intake: Intake
+  readonly #keepsResults: boolean
   readonly #concurrency: number
   readonly #group: Group
   readonly #consumer: Consumer
@@ -59,12 +77,24 @@ export class Worker extends EventEmitter<Events> {
   constructor(name: string, handler: Handler, options: WorkerOptions = {}) {
     super()
     check(typeof handler === 'function', 'the handler', 'a function', handler)
-    checkKeys('Worker', options, [...CONNECTION_OPTIONS, 'group', 'concurrency', ...GROUP_SETTINGS])
+    checkKeys('Worker', options, [...CONNECTION_OPTIONS, 'group', 'concurrency', 'timeout', 'telemetry', ...GROUP_SETTINGS])
     this.name = checkName('the name of the queue', name)
-    this.#handler = handler
+    this.#keepsResults = Boolean(options.history)
     this.#concurrency = checkCount('concurrency', options.concurrency ?? 1)
     this.#group = new Group(name, checkName('group', options.group ?? 'workers'), options)
-    this.#consumer = new Consumer(this.#group, options, error => this.#report(error))
+    this.#consumer = new Consumer(this.#group, options, error => this.#report(error), (loss, cause) => {
+      this.#emitOnce(new Error(`${loss}: ${textOf(cause)}`, { cause }), textOf(cause))
+    })
+    this.#runner = new Runner({
+      handler: handler.bind(this),
+      timeout: checkTimeout(options.timeout ?? Infinity),
+      telemetry: Telemetry.ifEnabled(options.telemetry, name),
+      slots: () => this.#group.sequential ? 1 : this.#concurrency,
+      wake: () => this.#wake(),
+      warn: error => this.#emitError(error),
+      fatal: error => this.#report(error),
+    })
+    this.#intake = new Intake(this.#group, this.#consumer, lane => this.#start(lane), () => this.#wake())
     this.#fetching = this.#fetch()
   }
 
@@ -110,10 +140,11 @@ export class Worker extends EventEmitter<Events> {
           hasGroup = true
           this.#started = true
           this.#ready.resolve()
-        } else if (this.#freeSlots() > 0) {
-          this.#start(await this.#consumer.read(this.#freeSlots()))
+        } else if (this.#freeSlots() > 0 && !this.#intake.paused) {
+          await this.#intake.read(this.#freeSlots())
           failures = 0
         } else {
+          this.#intake.yield()
           await new Promise<void>(resolve => { this.#wake = resolve })
         }
         await nextTurn() // handlers that end together free their slots for one read
@@ -125,46 +156,50 @@ export class Worker extends EventEmitter<Events> {
         }
       }
     }
+    this.#intake.yield()
   }
 
   /** A slot is free while its result is being stored, so that a read shares that disk write. */
   #freeSlots(): number {
     if (this.#group.sequential) {
-      return this.#lanes.size === 0 ? 1 : 0
+      return this.#lanes.size + this.#runner.abandoned === 0 ? 1 : 0
     }
     const unstored = this.#consumer.held.size - this.#active.size
-    return unstored > this.#concurrency ? 0 : this.#concurrency - this.#active.size
+    return unstored > this.#concurrency ? 0 : this.#concurrency - this.#active.size - this.#runner.abandoned
   }
 
-  #start(leases: Lease[]): void {
-    leases.forEach(lease => this.#active.add(lease))
-    for (const lane of this.#group.lanes(leases)) {
-      const done = this.#process(lane).then(() => {
-        this.#lanes.delete(done)
-        this.#wake()
-      })
-      this.#lanes.add(done)
-    }
+  #start(lane: Lease[]): Promise<void> {
+    lane.forEach(lease => this.#active.add(lease))
+    const done = this.#process(lane).then(() => {
+      this.#lanes.delete(done)
+      gate.running.delete(done)
+      this.#wake()
+    })
+    this.#lanes.add(done)
+    gate.running.add(done)
+    return done
   }
 
   /** Runs the jobs of a lane in order, and abandons the rest after a failure. It never throws. */
   async #process(lane: Lease[]): Promise<void> {
     const acks: Promise<void>[] = []
-    let failure: Error | undefined
+    let failure: { thrown: unknown } | undefined
     for (const lease of lane) {
-      if (this.#closing || lease.cancelled) {
+      if (this.#closing || lease.cancelled || (gate.paused && acks.length > 0)) {
         break
       }
+      let result: unknown
       try {
-        await this.#handler(lease.job)
+        result = await this.#runner.run(lease)
       } catch (thrown) {
-        failure = lease.cancelled ? undefined : toError(thrown)
+        failure = lease.cancelled && !lease.timedOut ? undefined : { thrown }
         break
       }
       if (lease.lost) {
         break
       }
-      acks.push(this.#consumer.ack(lease))
+      const hasResult = this.#keepsResults && result !== undefined
+      acks.push(hasResult ? this.#consumer.ackWith(lease, result) : this.#consumer.ack(lease))
       this.#end(lease)
     }
     const rest = lane.slice(acks.length)
@@ -173,8 +208,10 @@ export class Worker extends EventEmitter<Events> {
     if (failure) {
       const [lease] = rest.splice(0, 1)
       const { id, attempt } = lease.job
-      this.#notify(`job ${id} failed in attempt ${attempt}: ${textOf(failure)}`, () => this.emit('failed', lease.job, failure))
-      await this.#consumer.fail(lease, failure)
+      const { thrown } = failure
+      const text = describeFailure(thrown)
+      this.#notify(`job ${id} failed in attempt ${attempt}: ${text}`, () => this.emit('failed', lease.job, toError(thrown)))
+      await this.#consumer.fail(lease, thrown, text)
     }
     if (rest.length > 0) {
       await this.#consumer.release(rest)
@@ -191,14 +228,17 @@ export class Worker extends EventEmitter<Events> {
     if (!this.#started) {
       this.#consumer.close()
     }
+    this.#intake.stop()
     const drained = this.#fetching.then(() => Promise.all(this.#lanes))
     await Promise.race([drained, this.#expired.promise])
     this.#active.forEach(lease => lease.cancel('the worker is closing'))
-    if (await within(GRACE, drained) && this.#started) {
+    if (await within(limits.grace, drained) && this.#started) {
       await within(LEAVE, this.#consumer.leave().catch(() => {}))
     }
     const left = [...this.#consumer.held.values()].filter(lease => !lease.lost).length
     this.#consumer.close()
+    this.#intake.close()
+    this.#runner.close()
     if (left > 0) {
       this.#emitError(new Error(`closed with unfinished jobs (${left}), which are redelivered after ackWait`))
     }
@@ -214,7 +254,7 @@ export class Worker extends EventEmitter<Events> {
     }
   }
 
-  /** Emits an error, unless it was emitted recently. A fatal one closes the worker. */
+  /** Emits an error. A fatal one closes the worker. */
   #report(thrown: unknown): void {
     const error = toError(thrown)
     if (this.#closing && !this.#started) { // close has interrupted the setup
@@ -226,14 +266,19 @@ export class Worker extends EventEmitter<Events> {
         void this.close()
       }
     }
-    const now = performance.now()
-    for (const [message, at] of this.#reported) {
-      if (now - at >= REPEAT_ERRORS) {
-        this.#reported.delete(message)
+    this.#emitOnce(error, error.message)
+  }
+
+  /** Emits an error, unless one with this key was emitted recently. */
+  #emitOnce(error: Error, key: string): void {
+    for (const [oldest, at] of this.#reported) {
+      if (now() - at < REPEAT_ERRORS) {
+        break
       }
+      this.#reported.delete(oldest)
     }
-    if (!this.#reported.has(error.message)) {
-      this.#reported.set(error.message, now)
+    if (!this.#reported.has(key)) {
+      this.#reported.set(key, now())
       this.#emitError(error)
     }
   }
@@ -251,27 +296,5 @@ export class Worker extends EventEmitter<Events> {
     } catch (error) {
       console.error(`millrace: worker of "${this.name}": an event listener failed:`, error)
     }
-  }
-}
-
-/** Returns a promise that the program need not await, and the functions that settle it. */
-function deferred() {
-  let resolve!: () => void
-  let reject!: (error: Error) => void
-  const promise = new Promise<void>((...settle) => { [resolve, reject] = settle })
-  promise.catch(() => {})
-  return { promise, resolve, reject }
-}
-
-/** Waits for a promise, and reports whether it resolved within the timeout. */
-async function within(timeout: number, promise: Promise<unknown>): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined
-  const late = new Promise<boolean>(resolve => {
-    timer = setTimeout(resolve, Math.min(timeout, LONGEST_TIMER), false)
-  })
-  try {
-    return await Promise.race([promise.then(() => true), late])
-  } finally {
-    clearTimeout(timer)
   }
 }

@@ -1,8 +1,8 @@
 // The program that the scenarios in integration/workers run: `driver.mjs work|add <JSON settings>`.
-import { existsSync, writeSync } from 'node:fs'
+import { existsSync, readFileSync, writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { PermanentError, Queue, RetryAfter, UnknownOutcomeError, Worker } from 'millrace'
+import { JobFailedError, PermanentError, Queue, RetryAfter, UnknownOutcomeError, Worker } from 'millrace'
 
 /** Writes a line at once, so that it survives a SIGKILL. */
 function print(...words) {
@@ -28,20 +28,47 @@ async function handle(job) {
     throw new PermanentError('boom')
   } else if (action === 'retry-after' && job.attempt === 1) {
     throw new RetryAfter(Number(job.fields.ms))
+  } else if (action === 'cause') {
+    throw new Error('boom', { cause: new Error('root cause') })
+  } else if (action === 'sleep') {
+    await sleep(Number(job.fields.ms))
+  } else if (action === 'progress') {
+    job.progress('half')
+    await waitForFile(job, job.signal)
   } else if (action === 'wait') {
     await waitForFile(job, job.signal)
   } else if (action === 'stubborn') {
     await waitForFile(job)
   } else if (action === 'crash') {
+    if (job.fields.ms) {
+      await sleep(Number(job.fields.ms))
+    }
     process.kill(process.pid, 'SIGKILL')
   }
   print('END', job.id)
+  return action === 'result' ? job.fields.text.repeat(job.fields.times ?? 1) : undefined
+}
+
+async function printSpans() {
+  const { trace } = await import('@opentelemetry/api')
+  const { BasicTracerProvider } = await import('@opentelemetry/sdk-trace-base')
+  const onEnd = span => print('SPAN', span.name.split(' ')[0], span.spanContext().traceId)
+  trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [{ onStart() {}, onEnd }] }))
+}
+
+function commonOptions({ url, sentinel, group, ca, telemetry }) {
+  return { url, sentinel, group, telemetry, tls: ca && { ca: readFileSync(ca) } }
 }
 
 async function work(settings) {
-  const { url, sentinel, group, concurrency, maxAttempts, orderBy, batch, exclusive } = settings
+  const { concurrency, maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy, rate } = settings
   const worker = new Worker(settings.stream, handle, {
-    url, sentinel, group, concurrency, maxAttempts, orderBy, batch, exclusive,
+    ...commonOptions(settings),
+    concurrency, maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy, rate,
+    perShard: rate !== undefined,
+    history: settings.historyMs,
+    timeout: settings.timeoutMs,
+    retention: settings.retentionMaxAgeMs && { maxAge: settings.retentionMaxAgeMs },
     ackWait: settings.ackWaitMs,
     backoff: settings.backoffMs,
   })
@@ -55,12 +82,40 @@ async function work(settings) {
   process.exit(0) // a stubborn handler may still be running
 }
 
-async function add({ stream, url, sentinel }) {
-  const queue = new Queue(stream, { url, sentinel })
+function* numbered(count) {
+  for (let n = 0; n < count; n++) {
+    yield { n: String(n), customer: 'c' }
+  }
+}
+
+const operations = {
+  add: (queue, { fields, id, delayMs, everyMs, cron, timeZone, timeout }) => (
+    queue.add(fields, { id, delay: delayMs, every: everyMs, cron, timeZone, timeout })
+  ),
+  many: (queue, { count, timeout }) => queue.addMany(numbered(count), { timeout }),
+  job: async (queue, { id }) => (await queue.job(id)).state,
+  abort: (queue, { id }) => queue.abort(id),
+  result: (queue, { id }) => queue.result(id).catch(error => (
+    error instanceof JobFailedError ? `!${error.job.state}` : Promise.reject(error)
+  )),
+  async counts(queue) {
+    const { waiting, running, scheduled } = await queue.counts()
+    return `${waiting} ${running} ${scheduled}`
+  },
+  async burst(queue, { count, timeout }) {
+    const calls = await Promise.allSettled(Array.from(numbered(count), fields => queue.add(fields, { timeout })))
+    const added = calls.filter(call => call.status === 'fulfilled').length
+    const unknown = calls.filter(call => call.reason instanceof UnknownOutcomeError).length
+    return `${added} ${unknown} ${count - added - unknown}`
+  },
+}
+
+async function add(settings) {
+  const queue = new Queue(settings.stream, commonOptions(settings))
   for await (const line of createInterface({ input: process.stdin })) {
-    const { fields, id, delayMs, cron, timeZone } = JSON.parse(line)
+    const request = { ...JSON.parse(line), timeout: settings.addTimeoutMs }
     try {
-      print('OK', await queue.add(fields, { id, delay: delayMs, cron, timeZone }))
+      print('OK', await operations[request.op ?? 'add'](queue, request))
     } catch (error) {
       print(error instanceof UnknownOutcomeError ? 'UNKNOWN' : `ERROR ${error.message}`)
     }
@@ -69,7 +124,11 @@ async function add({ stream, url, sentinel }) {
 }
 
 try {
-  await { work, add }[process.argv[2]](JSON.parse(process.argv[3]))
+  const settings = JSON.parse(process.argv[3])
+  if (settings.telemetry) {
+    await printSpans()
+  }
+  await { work, add }[process.argv[2]](settings)
 } catch (error) {
   console.error(error.message)
   process.exit(1)

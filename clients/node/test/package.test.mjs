@@ -1,34 +1,11 @@
 // What the shared scenarios in integration/workers cannot express.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { EventEmitter, on, once } from 'node:events'
-import { after, describe, test } from 'node:test'
+import { EventEmitter, once } from 'node:events'
+import { describe, test } from 'node:test'
 import { Queue, RetryAfter, UnknownOutcomeError, Worker } from 'millrace'
-import { startProxy, startServer } from './server.mjs'
-
-const server = await startServer()
-const { send, url } = server
-const concurrently = { concurrency: true, timeout: 60_000 }
-after(() => server.stop())
-
-function openQueue(t, name, options = { url }) {
-  const queue = new Queue(name, options)
-  t.after(() => queue.close())
-  return queue
-}
-
-/** Starts a worker. `next` returns the next job that its handler has received. */
-function startWorker(t, name, options = {}, handler = () => {}) {
-  const events = new EventEmitter()
-  const jobs = on(events, 'job')
-  const worker = new Worker(name, job => {
-    events.emit('job', job)
-    return handler(job)
-  }, { url, ...options })
-  worker.on('error', () => {}).on('failed', () => {})
-  t.after(() => worker.close(0))
-  return { worker, next: async () => (await jobs.next()).value[0] }
-}
+import { concurrently, openQueue, send, server, startWorker, url } from './fixtures.mjs'
+import { startProxy } from './server.mjs'
 
 const pending = async name => (await send('XPENDING', name, 'workers'))[0]
 const scheduled = async name => (await send('XQ.SCHEDULED', name, '-', '+')).length
@@ -95,10 +72,20 @@ describe('Queue', concurrently, () => {
 
   test('rejects invalid arguments', async t => {
     const queue = openQueue(t, 'invalid')
+    const circular = []
+    circular.push(circular)
     for (const [fields, options, message] of [
       [{}, {}, /at least one field/],
       [['a'], {}, /object of fields/],
       [{ f() {} }, {}, /field "f"/],
+      ...[new Set([1]), new Map(), new ArrayBuffer(1), Promise.resolve(), new Error('a'), /a/, 1n, circular].map(
+        inner => [{ v: [{ inner }] }, {}, /field "v"/],
+      ),
+      [{ v: Promise.resolve() }, {}, /field "v".*Promise/],
+      [{ v: new Date(NaN) }, {}, /field "v"/],
+      [{ n: 1 }, { timeout: 0 }, /timeout must be/],
+      [{ n: 1 }, { every: 1000 }, /every needs an id/],
+      [{ n: 1 }, { id: 'a', every: 60 }, /at least 1000/],
       [{ n: 1 }, { jobId: 'a' }, /no option "jobId"/],
       [{ n: 1 }, { id: '' }, /id must be/],
       [{ n: 1 }, { delay: NaN }, /delay must be/],
@@ -116,6 +103,11 @@ describe('Worker', concurrently, () => {
   test('rejects invalid options', () => {
     for (const [options, message] of [
       [{ concurrency: 0 }, /concurrency must be/],
+      [{ concurrency: NaN }, /concurrency must be/],
+      [{ timeout: '5s' }, /timeout must be/],
+      [{ rate: 10 }, /rate must be/],
+      [{ retention: { maxLength: 1 } }, /no option "maxLength"/],
+      [{ url: 'redis://ann:100%secret@127.0.0.1:1' }, /^url must .*%25/],
       [{ group: '' }, /group must be/],
       [{ attempts: 3 }, /no option "attempts"/],
       [{ ackWait: '30s' }, /ackWait must be/],
@@ -133,7 +125,7 @@ describe('Worker', concurrently, () => {
 
   test('receives any fields', async t => {
     const bytes = Buffer.from([0xff, 0])
-    await openQueue(t, 'odd').add({ s: 'é', n: 1.5, b: true, o: { a: [1] }, z: null, u: undefined, bytes })
+    await openQueue(t, 'odd').add({ s: 'é', n: 1.5, b: true, o: { a: [1] }, z: null, u: undefined, bytes: Uint8Array.from(bytes).buffer })
     await send('XADD', 'odd', '*', '__proto__', 'x', 'a', '1', 'a', '2', bytes, '')
     const { next } = startWorker(t, 'odd')
     const first = await next()
@@ -153,7 +145,8 @@ describe('Worker', concurrently, () => {
     }
     await worker.close()
     const texts = (await send('XRANGE', '{thrown}.dead', '-', '+')).map(([, fields]) => fields.at(-1))
-    assert.deepEqual(texts.slice(0, 3), ['undefined', '[Object: null prototype] {}', 'Error'])
+    assert.deepEqual(texts.slice(0, 2), ['undefined', '[Object: null prototype] {}'])
+    assert.match(texts[2], /^Error(\n +at .*)+$/)
     assert.match(texts[3], /^x{1000,2000}$/)
   })
 

@@ -1,0 +1,61 @@
+// The text of a failed attempt, for the server and the log.
+import { isError, retryOf, textOf } from './errors.js'
+
+const MAX_BYTES = 4096 // the server's limit
+const MAX_MESSAGE_LENGTH = 2000
+const MAX_CAUSES = 8
+const MAX_SEARCHED = 100
+
+/** Returns the message, the stack and the causes. The stacks get the space that the messages leave. */
+export function describeFailure(thrown: unknown): string {
+  const message = textOf(thrown).slice(0, MAX_MESSAGE_LENGTH)
+  try {
+    const causes = causesOf(thrown)
+    const headings = causes.map(cause => clip(`\nCaused by: ${headingOf(cause)}`, MAX_BYTES / 2 / causes.length))
+    const free = () => MAX_BYTES - Buffer.byteLength(headings.join(''))
+    headings.unshift(clip(message, free()))
+    const share = free() / headings.length
+    return [thrown, ...causes].map((error, i) => headings[i] + framesOf(error, share)).join('')
+  } catch { // a getter has thrown
+    return clip(message, MAX_BYTES)
+  }
+}
+
+/** Returns the nearest causes, and always the root cause. Causes can form a cycle. */
+function causesOf(thrown: unknown): unknown[] {
+  const all = new Set([thrown])
+  for (const error of all) {
+    if (isError(error) && all.size < MAX_SEARCHED) {
+      const members: unknown[] = 'errors' in error && Array.isArray(error.errors) ? error.errors : []
+      const direct = [...members.slice(0, MAX_CAUSES), error.cause]
+      direct.filter(cause => cause !== undefined).forEach(cause => all.add(cause))
+    }
+  }
+  const causes = [...all].slice(1)
+  causes.splice(MAX_CAUSES - 1, causes.length - MAX_CAUSES)
+  return causes
+}
+
+function headingOf(cause: unknown): string {
+  return isError(cause) ? `${cause.name}: ${textOf(cause)}` : textOf(cause)
+}
+
+function framesOf(error: unknown, limit: number): string {
+  if (!isError(error) || typeof retryOf(error) === 'number') { // RetryAfter is not a bug
+    return ''
+  }
+  let frames = ''
+  for (const [frame] of String(error.stack).matchAll(/\n +at .*/g)) {
+    if (Buffer.byteLength(frames + frame) > limit) {
+      break
+    }
+    frames += frame
+  }
+  return frames
+}
+
+/** Returns the whole characters that fit in a number of bytes. */
+function clip(text: string, limit: number): string {
+  const bytes = Buffer.allocUnsafe(Math.floor(limit))
+  return bytes.toString('utf8', 0, bytes.write(text))
+}

@@ -1,0 +1,72 @@
+// The encoding of fields, results and progress.
+import { types } from 'node:util'
+import { isError, textOf } from './errors.js'
+import { check } from './options.js'
+import type { Command } from './resp.js'
+
+/**
+ * Returns the names and values of a new entry. As in JSON, undefined values are left out. The
+ * fields of `trace` replace those with the same names.
+ */
+export function encodeFields(fields: object, trace?: object): Command {
+  check(typeOf(fields) === 'Object', 'a job', 'an object of fields', fields)
+  check(Object.values(fields).some(value => value !== undefined), 'a job', 'an object with at least one field', fields)
+  const flat: Command = []
+  for (const [name, value] of Object.entries(trace ? { ...fields, ...trace } : fields)) {
+    if (value !== undefined) {
+      flat.push(name, encodeValue(`field "${name}"`, value))
+    }
+  }
+  return flat
+}
+
+/** Returns the stored form of a value, of at most `limit` bytes. Errors begin with `what`. */
+export function encodeLimited(what: string, value: unknown, limit: number): string | Buffer {
+  const encoded = encodeValue(what, value)
+  const size = Buffer.byteLength(encoded)
+  if (size > limit) {
+    throw new RangeError(`${what} has ${size} bytes; the limit is ${limit}`)
+  }
+  return encoded
+}
+
+function encodeValue(what: string, value: unknown): string | Buffer {
+  if (typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint') {
+    return String(value)
+  }
+  // Bytes are copied, so that a retry sends the same ones.
+  if (types.isUint8Array(value) || types.isDataView(value)) {
+    return Buffer.from(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
+  }
+  if (types.isAnyArrayBuffer(value)) {
+    return Buffer.from(new Uint8Array(value))
+  }
+  let json: string | undefined
+  try {
+    json = types.isDate(value) ? value.toISOString() : JSON.stringify(value, rejectOpaque)
+  } catch (cause) {
+    throw new TypeError(`${what} must be a string, bytes or a JSON value: ${textOf(cause)}`, { cause })
+  }
+  check(json !== undefined, what, 'a string, bytes or a JSON value', value)
+  return json
+}
+
+/** Rejects the objects whose content JSON omits, such as a Set or a Promise. */
+function rejectOpaque(key: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    return value
+  }
+  const type = typeOf(value)
+  if (type === 'Object' || types.isBoxedPrimitive(value) || types.isTypedArray(value)) {
+    return value
+  }
+  if (isError(value) || ['Map', 'Set', 'Promise'].includes(type) || Object.keys(value).length === 0) {
+    throw new TypeError(`JSON would lose the content of the ${type}${key && ` at "${key}"`}`)
+  }
+  return value
+}
+
+/** Unlike instanceof, this works on objects of another realm, as in Jest. */
+function typeOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1)
+}

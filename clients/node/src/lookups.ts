@@ -1,0 +1,149 @@
+import { Caller } from './caller.js'
+import { Connection, type ConnectionOptions } from './connection.js'
+import { codeOf, ignoreMissing, isOutage, namingKey, needingUpgrade, textOf, TimeoutError } from './errors.js'
+import { type Counts, isEntryId, JobFailedError, type JobStatus, parseCounts, parseStatus } from './status.js'
+import { pause, within } from './time.js'
+
+/** This many waits block on a connection of their own. The others poll on a shared one. */
+const BLOCKING = 4
+// In milliseconds.
+const BLOCK = 2000
+const FIRST_POLL = 10
+const LONGEST_POLL = 500
+const POLLS_PER_MS = 5 // of all waits together
+
+const ACTIVE = ['waiting', 'running', 'retrying']
+
+/** Reads the states of jobs and waits for results, on other connections than those that add jobs. */
+export class Lookups {
+  readonly #stream: string
+  readonly #group: string
+  readonly #caller: Caller
+  readonly #blocking: Connection[]
+  readonly #free: Connection[]
+  readonly #waits = new Set<AbortController>()
+  /** The waits of each signal share one listener, because Node warns about more than ten. */
+  readonly #signals = new Map<AbortSignal, { waits: Set<AbortController>, abort: () => void }>()
+
+  constructor(stream: string, group: string, options: ConnectionOptions) {
+    this.#stream = stream
+    this.#group = group
+    this.#caller = new Caller(stream, new Connection(options))
+    this.#blocking = Array.from({ length: BLOCKING }, () => new Connection(options))
+    this.#free = [...this.#blocking]
+  }
+
+  async counts(): Promise<Counts> {
+    const reply = await this.#caller.read<unknown[]>(['XQ.INFO', this.#stream]).catch(ignoreMissing)
+    return parseCounts(reply ?? [], this.#group)
+  }
+
+  async job(id: string): Promise<JobStatus> {
+    const { reply } = await this.#caller.call({ send: () => this.#find(id) })
+    return reply ?? parseStatus([])
+  }
+
+  async result(id: string, timeout: number, signal?: AbortSignal): Promise<string | null> {
+    signal?.throwIfAborted()
+    const wait = new AbortController()
+    const unfollow = signal && this.#follow(signal, wait)
+    let latest = 'the server has not replied'
+    this.#waits.add(wait)
+    try {
+      const finished = this.#awaitEnd(id, wait.signal, text => { latest = text })
+      if (!await within(timeout, finished, wait.signal)) {
+        wait.signal.throwIfAborted()
+        throw new TimeoutError(`queue "${this.#stream}": timed out after ${timeout} ms waiting for job ${id}: ${latest}`)
+      }
+      return this.#resultOf(id, await finished)
+    } finally {
+      wait.abort('ended')
+      this.#waits.delete(wait)
+      unfollow?.()
+    }
+  }
+
+  /** Rejects the waits with this error, and closes the connections. */
+  close(error: Error): void {
+    this.#waits.forEach(wait => wait.abort(error))
+    this.#blocking.forEach(connection => connection.close())
+    this.#caller.connection.close()
+  }
+
+  #follow(signal: AbortSignal, wait: AbortController): () => void {
+    const waits = this.#signals.get(signal)?.waits ?? new Set()
+    const abort = this.#signals.get(signal)?.abort ?? (() => waits.forEach(wait => wait.abort(signal.reason)))
+    this.#signals.set(signal, { waits: waits.add(wait), abort })
+    signal.addEventListener('abort', abort)
+    return () => {
+      waits.delete(wait)
+      if (waits.size === 0) {
+        signal.removeEventListener('abort', abort)
+        this.#signals.delete(signal)
+      }
+    }
+  }
+
+  #resultOf(id: string, job: JobStatus): string | null {
+    if (job.state === 'done') {
+      return job.result
+    }
+    const unknown = 'it never existed, or has no record; a worker with the option history keeps finished jobs'
+    const reason = job.state === 'unknown' ? unknown : job.error?.split('\n')[0]
+    throw new JobFailedError(`queue "${this.#stream}": job ${id} is ${job.state}${reason ? `: ${reason}` : ''}`, job)
+  }
+
+  /** Returns the final status. `note` receives the reason for each wait. */
+  async #awaitEnd(id: string, signal: AbortSignal, note: (text: string) => void): Promise<JobStatus> {
+    for (let delay = FIRST_POLL; ; delay = Math.min(delay * 1.5, LONGEST_POLL)) {
+      signal.throwIfAborted()
+      try {
+        let job = await this.#find(id)
+        note(job ? `it is ${job.state}` : `no worker has set up the group "${this.#group}"`)
+        while (job?.id && ACTIVE.includes(job.state) && this.#free.length > 0 && !signal.aborted) {
+          id = job.id
+          note(`it is ${job.state}`)
+          job = await this.#block(id)
+        }
+        if (job && !job.redrivenAs && job.state !== 'scheduled' && !ACTIVE.includes(job.state)) {
+          return job
+        }
+        id = job?.redrivenAs ?? job?.id ?? id
+      } catch (error) {
+        if (!isOutage(error) && codeOf(error) !== 'UNBLOCKED') {
+          throw needingUpgrade('result', namingKey(error, this.#stream))
+        }
+        note(textOf(error))
+      }
+      await pause(Math.max(delay, this.#waits.size / POLLS_PER_MS), signal)
+    }
+  }
+
+  async #block(id: string): Promise<JobStatus | undefined> {
+    const connection = this.#free.pop() as Connection
+    try {
+      return await this.#ask([id, 'BLOCK', String(BLOCK)], connection)
+    } finally {
+      this.#free.push(connection)
+    }
+  }
+
+  /** The name of a schedule can look like an entry ID, as 2030-12 does. */
+  async #find(id: string): Promise<JobStatus | undefined> {
+    if (!isEntryId(id)) {
+      return this.#ask(['NAME', id])
+    }
+    const job = await this.#ask([id])
+    const named = job?.state === 'unknown' ? await this.#ask(['NAME', id]) : undefined
+    return named && named.state !== 'unknown' ? named : job
+  }
+
+  /** Returns undefined until a worker has set up the group. */
+  async #ask(words: string[], connection = this.#caller.connection): Promise<JobStatus | undefined> {
+    try {
+      return parseStatus(await connection.send(['XQ.JOB', this.#stream, this.#group, ...words]))
+    } catch (error) {
+      return textOf(error).startsWith('ERR the group is not a work queue') ? undefined : ignoreMissing(error)
+    }
+  }
+}

@@ -1,0 +1,97 @@
+import { AsyncResource } from 'node:async_hooks'
+import { setMaxListeners } from 'node:events'
+import { clearTimeout, setTimeout } from 'node:timers'
+import { TimeoutError } from './errors.js'
+import { gate } from './gate.js'
+import type { Job, Lease } from './job.js'
+import type { Telemetry } from './telemetry.js'
+import { within } from './time.js'
+
+/** In milliseconds. */
+export const limits = {
+  grace: 5000, // for cancelled handlers, and for their results
+  stuck: 60_000, // for a worker whose slots are all held by abandoned handlers
+}
+
+interface Options {
+  handler: (job: Job) => unknown
+  timeout: number
+  telemetry?: Telemetry
+  slots: () => number
+  /** Called when an abandoned handler frees its slot. */
+  wake: () => void
+  warn: (error: Error) => void
+  fatal: (error: Error) => void
+}
+
+/** Calls the handler of a worker, and enforces its timeout. */
+export class Runner {
+  /** The handlers that have ignored their timeout, and still run. Each keeps its slot. */
+  abandoned = 0
+  readonly #options: Options
+  #stuck?: NodeJS.Timeout
+  readonly #closed = new AbortController()
+
+  constructor(options: Options) {
+    this.#options = options
+    setMaxListeners(0, this.#closed.signal)
+  }
+
+  /** Returns or throws the outcome of an attempt, which may be a promise. */
+  run(lease: Lease): unknown {
+    const { timeout, telemetry } = this.#options
+    const attempt = () => timeout === Infinity ? this.#call(lease.job) : this.#callWithTimeout(lease)
+    return telemetry ? telemetry.process(lease.job, attempt) : attempt()
+  }
+
+  close(): void {
+    this.#closed.abort()
+    clearTimeout(this.#stuck)
+  }
+
+  /** The scope keeps what a handler stores with AsyncLocalStorage.enterWith from the next job. */
+  #call(job: Job): unknown {
+    return new AsyncResource('millrace.job').runInAsyncScope(this.#options.handler, undefined, job)
+  }
+
+  async #callWithTimeout(lease: Lease): Promise<unknown> {
+    const { timeout, warn } = this.#options
+    const outcome = new Promise(resolve => resolve(this.#call(lease.job)))
+    const { signal } = this.#closed // the timer must not keep the process alive
+    if (await within(timeout, outcome, signal) || signal.aborted) {
+      return outcome
+    }
+    const text = `timed out after ${timeout} ms`
+    lease.timedOut = !lease.cancelled
+    lease.cancel(text)
+    try {
+      if (await within(limits.grace, outcome)) {
+        return await outcome
+      }
+    } catch (cause) {
+      throw new TimeoutError(text, cause === lease.job.signal.reason ? undefined : { cause })
+    }
+    lease.timedOut = true
+    warn(new Error(`the handler of job ${lease.job.id} ignores its timeout, and keeps its slot until it ends; use job.signal`))
+    void this.#abandon(outcome)
+    throw new TimeoutError(`${text}; the handler is still running`)
+  }
+
+  async #abandon(outcome: Promise<unknown>): Promise<void> {
+    const { slots, wake, fatal } = this.#options
+    this.abandoned++
+    if (this.abandoned >= slots() && !this.#closed.signal.aborted) {
+      const text = `handlers that ignore their timeout have held all slots for ${limits.stuck} ms; restart the process`
+      this.#stuck ??= setTimeout(() => fatal(new Error(text)), limits.stuck)
+    }
+    gate.running.add(outcome)
+    await outcome.catch(() => {})
+    gate.running.delete(outcome)
+    this.abandoned--
+    if (this.abandoned < slots()) {
+      clearTimeout(this.#stuck)
+      this.#stuck = undefined
+    }
+    wake()
+  }
+}

@@ -1,0 +1,86 @@
+// The replies of XQ.JOB and XQ.INFO.
+import { field, pairs } from './resp.js'
+
+export type JobState =
+  'scheduled' | 'waiting' | 'running' | 'retrying' | 'parked' | 'done' | 'dead' | 'cancelled' | 'unknown'
+
+/** What the server knows about a job. A field that does not apply is null. Times are Unix milliseconds. */
+export interface JobStatus {
+  /** The entry ID. A scheduled job has none yet. */
+  id: string | null
+  state: JobState
+  attempts: number | null
+  consumer: string | null
+  due: number | null
+  finished: number | null
+  /** The error of the latest failed attempt. */
+  error: string | null
+  progress: string | null
+  result: string | null
+  /** The ID of the dead letter. */
+  deadId: string | null
+  /** The ID of the new job, if a redrive could not keep the ID. */
+  redrivenAs: string | null
+  /** An opaque hash of the other fields. */
+  revision: string | null
+}
+
+/** The numbers of jobs of a consumer group. */
+export interface Counts {
+  /** Not yet delivered, or ready for another delivery. */
+  waiting: number
+  running: number
+  /** Waiting for the end of a retry delay. */
+  retrying: number
+  parked: number
+  /** Delayed jobs and recurring schedules. */
+  scheduled: number
+  /** The total since the group was created. */
+  dead: number
+  /** The total since the group was created. */
+  done: number
+}
+
+/** The awaited job has no result: it is dead, parked, cancelled or unknown. */
+export class JobFailedError extends Error {
+  override name = 'JobFailedError'
+
+  constructor(message: string, readonly job: JobStatus) {
+    super(message)
+  }
+}
+
+export function isEntryId(id: string): boolean {
+  return /^(0|[1-9]\d{0,18})-(0|[1-9]\d{0,18})$/.test(id)
+}
+
+/** An empty reply stands for an unknown job. */
+export function parseStatus(reply: unknown[]): JobStatus {
+  const values = new Map(pairs(reply).map(([name, value]) => [String(name), value]))
+  const text = (name: string) => (values.get(name) as Buffer | null)?.toString() ?? null
+  const number = (name: string) => values.get(name) as number | null ?? null
+  return {
+    id: text('id'),
+    state: text('state') as JobState | null ?? 'unknown',
+    attempts: number('attempts'),
+    consumer: text('consumer'),
+    due: number('due'),
+    finished: number('finished'),
+    error: text('error'),
+    progress: text('progress'),
+    result: text('result'),
+    deadId: text('dead-id'),
+    redrivenAs: text('redriven-as'),
+    revision: text('revision'),
+  }
+}
+
+/** Until the group exists, all entries are waiting. An empty reply stands for a missing stream. */
+export function parseCounts(reply: unknown[], groupName: string): Counts {
+  const groups = (field(reply, 'groups') ?? []) as unknown[][]
+  const group = groups.find(group => String(field(group, 'name')) === groupName)
+  const count = (name: string, of = group ?? []) => Number(field(of, name) ?? 0)
+  const [running, retrying, parked] = [count('in-flight'), count('held'), count('parked')]
+  const waiting = group ? count('lag') + count('pending') - running - retrying - parked : count('length', reply)
+  return { waiting, running, retrying, parked, scheduled: count('scheduled', reply), dead: count('dead'), done: count('acked') }
+}

@@ -1,0 +1,110 @@
+import type * as OpenTelemetry from '@opentelemetry/api'
+import { retryOf, textOf, toError } from './errors.js'
+import type { Job } from './job.js'
+import { checkFlag } from './options.js'
+import { now } from './time.js'
+
+const SCOPE = 'millrace'
+const TRACEPARENT = /^(?!ff)[\da-f]{2}-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(?:-|$)/
+const METRICS = {
+  'messaging.client.operation.duration': 'Duration of publish operations.',
+  'messaging.process.duration': 'Duration of message handlers.',
+  'messaging.process.lag': 'Age of a message when its handler started.',
+}
+
+type Metric = keyof typeof METRICS
+
+/** Spans and metrics with the names of the Go library, for the program's global providers. */
+export class Telemetry {
+  readonly #api = loadApi()
+  readonly #tracer = this.#api.trace.getTracer(SCOPE)
+  readonly #histograms: Partial<Record<Metric, OpenTelemetry.Histogram>> = {}
+  readonly #stream: string
+
+  static ifEnabled(option: boolean | undefined, stream: string): Telemetry | undefined {
+    return checkFlag('telemetry', option) ? new Telemetry(stream) : undefined
+  }
+
+  constructor(stream: string) {
+    this.#stream = stream
+  }
+
+  /** Runs `add` in a span, and passes it the fields that identify the span. */
+  async send<T>(add: (trace?: object) => Promise<T>, count = () => 1): Promise<T> {
+    const began = now()
+    const attributes = this.#attributes('send')
+    const span = this.#tracer.startSpan(`send ${this.#stream}`, { kind: this.#api.SpanKind.PRODUCER, attributes })
+    try {
+      return await add(this.#inject(span.spanContext()))
+    } catch (error) {
+      attributes['error.type'] = toError(error).name
+      span.setStatus({ code: this.#api.SpanStatusCode.ERROR, message: textOf(error) })
+      throw error
+    } finally {
+      span.setAttribute('messaging.batch.message_count', count())
+      span.end()
+      this.#record('messaging.client.operation.duration', now() - began, attributes)
+    }
+  }
+
+  /** Runs an attempt in a span, which is a child of the span that added the job. */
+  async process(job: Job, attempt: () => unknown): Promise<unknown> {
+    const { context, trace, ROOT_CONTEXT, SpanKind, SpanStatusCode } = this.#api
+    const began = now()
+    const attributes = this.#attributes('process')
+    const sender = this.#extract(job.fields)
+    const parent = sender ? trace.setSpanContext(ROOT_CONTEXT, sender) : ROOT_CONTEXT
+    const span = this.#tracer.startSpan(`process ${this.#stream}`, {
+      kind: SpanKind.CONSUMER,
+      links: sender ? [{ context: sender }] : [],
+      attributes: { ...attributes, 'messaging.message.id': job.id, 'messaging.message.attempt': job.attempt },
+    }, parent)
+    this.#record('messaging.process.lag', Math.max(Date.now() - parseInt(job.id), 0), { ...attributes })
+    try {
+      return await context.with(trace.setSpan(parent, span), attempt)
+    } catch (error) {
+      attributes['error.type'] = retryOf(error) === 'never' ? 'hopeless' : 'failed'
+      span.setStatus({ code: SpanStatusCode.ERROR, message: textOf(error) })
+      throw error
+    } finally {
+      span.end()
+      this.#record('messaging.process.duration', now() - began, attributes)
+    }
+  }
+
+  #attributes(operation: string): OpenTelemetry.Attributes {
+    return { 'messaging.destination.name': this.#stream, 'messaging.operation.type': operation }
+  }
+
+  #record(name: Metric, milliseconds: number, attributes: OpenTelemetry.Attributes): void {
+    this.#histograms[name] ??= this.#api.metrics.getMeter(SCOPE).createHistogram(name, { unit: 's', description: METRICS[name] })
+    this.#histograms[name].record(milliseconds / 1000, attributes)
+  }
+
+  /** The format is W3C's, whichever propagator the program uses, so that every worker can read it. */
+  #inject(span: OpenTelemetry.SpanContext): object | undefined {
+    if (!this.#api.isSpanContextValid(span)) {
+      return undefined
+    }
+    return {
+      traceparent: `00-${span.traceId}-${span.spanId}-${span.traceFlags.toString(16).padStart(2, '0')}`,
+      tracestate: span.traceState?.serialize() || undefined,
+    }
+  }
+
+  #extract({ traceparent = '', tracestate }: Job['fields']): OpenTelemetry.SpanContext | undefined {
+    const [, traceId = '', spanId = '', flags = ''] = TRACEPARENT.exec(traceparent) ?? []
+    const traceState = tracestate ? this.#api.createTraceState(tracestate) : undefined
+    const span = { traceId, spanId, traceFlags: parseInt(flags, 16), traceState, isRemote: true }
+    return this.#api.isSpanContextValid(span) ? span : undefined
+  }
+}
+
+function loadApi(): typeof OpenTelemetry {
+  try {
+    // eslint-disable-next-line @typescript-eslint/no-require-imports -- the dependency is optional
+    return require('@opentelemetry/api') as typeof OpenTelemetry
+  } catch (cause) {
+    throw new Error('the option telemetry needs a package: run npm install @opentelemetry/api', { cause })
+  }
+}
