@@ -45,6 +45,15 @@ func shortenError(args [][]byte) [][]byte {
 	return args
 }
 
+// shortenTouchError is Command.Shorten for XQ.TOUCH.
+func shortenTouchError(args [][]byte) [][]byte {
+	last := len(args) - 1
+	if !hasTouchError(args) || len(args[last]) <= maxFreeError {
+		return args
+	}
+	return append(args[:last:last], clip.Text(args[last], maxFreeError))
+}
+
 func hasLongText(args [][]byte) bool {
 	return slices.ContainsFunc(args, func(arg []byte) bool { return len(arg) > maxFreeText })
 }

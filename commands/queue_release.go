@@ -154,11 +154,16 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 	}
 	q.skipped += int(bytesOf(fields) >> 10)
 	addEntry(c, name, k, deadStream, id, append(fields, q.reportOf(c, p, q.Name(p.Owner), r)...), &trimOptions{})
-	q.FinishDead(p, c.Now, id)
-	q.Tally().Dead++
 	if r.expired {
 		q.Tally().Expired++
 	}
+	return finishDead(c, q, p, id)
+}
+
+// finishDead removes an entry from the PEL after its dead letter was added.
+func finishDead(c *Call, q *queueGroup, p groups.Pending, deadID streams.ID) int64 {
+	q.FinishDead(p, c.Now, deadID)
+	q.Tally().Dead++
 	if q.s.Retention() != nil {
 		dropAcked(c, q.key, q.s, []streams.ID{p.ID})
 		q.find = entryFinder{s: q.s.Stream} // the old finder may point at the removed entry

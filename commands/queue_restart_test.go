@@ -28,6 +28,7 @@ var queueShapes = []string{
 	"XQ.SET %k", "XQ.SET %k MAXLEN 0 ACKED", "XQ.SET %k MAXLEN 5 REFUSE 8", "XQ.SET %k MAXBYTES 200", "XQ.SET %k MAXBYTES 60 ACKED", "XQ.SET %k MAXAGE 1000 ACKED REFUSEBYTES 100",
 	"XQ.TOUCH %k %g %c IDS 2 %i %i", "XQ.NACK %k %g %c FAIL IDS 2 %i %i ERROR text", "XQ.NACK %k %g %c SILENT IDS 1 %i DELAY 50", "XQ.NACK %k %g %c FATAL IDS 1 %i",
 	"XQ.ALTER %k GROUP %g HISTORY 2000", "XQ.ALTER %k GROUP %g HISTORY 90000 HISTORYBYTES 1024", "XQ.TOUCH %k %g %c IDS 1 %i PROGRESS %v",
+	"XQ.TOUCH %k %g %c IDS 1 %i ERROR %v", "XQ.NACK %k %g %c FATAL IDS 1 %i DEADID 7-7",
 	"XQ.ACK %k %g %i %v %i %v", "XQ.ABORT %k %i %i", "XQ.JOB %k %g %i", "XQ.JOB %k %g NAME %v",
 	"XQ.REDRIVE {a}dead a %g - + COUNT 2", "XQ.SCHEDULE %k %v IN 100 * k %v", "XQ.SCHEDULE %k %v NX IN 1000 EVERY 1000 * k %v", "XQ.SCHEDULE %k %v CRON @hourly * k %v", "XQ.SCHEDULE %k %v IN 50 EVERY 1000 KEEPDUE * k %v", "XQ.SCHEDULED %k - + WITHCRON", "XQ.CANCEL %k %v", "XQ.INFO %k",
 }

@@ -41,6 +41,9 @@ func TestScriptsOfLevel5HaveNoJobRecords(t *testing.T) {
 		"'xq.abort', 'jobs', 1":                                    "Unknown Redis command",
 		"'xq.touch', 'jobs', 'g', 'c', 'ids', 1, 1, 'progress', 1": "syntax error",
 		"'xq.restore', '{jobs}2', 'jobs', ARGV[1]":                 "Bad data format",
+
+		"'xq.touch', 'jobs', 'g', 'c', 'ids', 1, 1, 'error', 1":          "syntax error",
+		"'xq.nack', 'jobs', 'g', 'c', 'fatal', 'ids', 1, 1, 'deadid', 1": "syntax error",
 	} {
 		script := []string{"EVAL", "return redis.pcall(" + call + ")", "0", dump}
 		before, since := queue(5).do(script...), queue(feature.JobRecords).do(script...)

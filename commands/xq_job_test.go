@@ -34,6 +34,30 @@ var jobStories = []struct{ name, settings, lines string }{
 		J 1 => "error", nil, "progress", nil, "result", "first"
 		PASS 60000
 		J 1 => "unknown"`},
+	{"a worker retries and dead-letters by itself", "HISTORY 60000 ORDERBY k BATCH 2 DEADLETTER 5 {jobs}.dead", `
+		XQ.SET jobs MAXLEN 0 ACKED
+		ALL c
+		XQ.TOUCH jobs g c IDS 1 1 PROGRESS half
+		XQ.TOUCH jobs g c IDS 1 1 ERROR boom => [1]
+		XQ.TOUCH jobs g d IDS 1 1 ERROR other => [-1]
+		XQ.TOUCH jobs g c IDS 2 1 2 ERROR both => exactly one ID
+		J 1 => "running", "attempts", 1, "consumer", "c", "due", nil, "finished", nil, "error", "boom", "progress", nil
+		XQ.NACK jobs g c FAIL IDS 1 1 DEADID 7-7 => needs FATAL
+		XQ.NACK jobs g c FATAL IDS 2 1 2 DEADID 7-7 => exactly one ID
+		XQ.NACK jobs g c FATAL IDS 1 1 DEADID x => Invalid stream ID
+		XQ.NACK jobs g d FATAL IDS 1 1 DEADID 7-7 => [-1]
+		XQ.NACK jobs g c FATAL IDS 1 1 ERROR bad DEADID 7-7 => [2]
+		J 1 => "dead", "attempts", 1
+		J 1 => "error", "bad", "progress", nil, "result", nil, "dead-id", "7-7"
+		J 2 => "waiting", "attempts", 0
+		XLEN jobs => 3
+		XLEN {jobs}.dead => 0
+		XQ.ABORT jobs 4
+		XQ.NACK jobs g c FATAL IDS 1 4 DEADID 7-8 => [-1]
+		J 4 => "cancelled"
+		XQ.SET jobs GROUP g
+		XQ.TOUCH jobs g c IDS 1 2 ERROR boom => not a work queue
+		XQ.NACK jobs g c FATAL IDS 1 2 DEADID 7-9 => not a work queue`},
 	{"done is never inferred", "HISTORY 60000", `
 		XREADGROUP GROUP g c COUNT 1 NOACK STREAMS jobs >
 		R c

@@ -1,26 +1,39 @@
 package commands
 
 import (
+	"errors"
+
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XQ.NACK key group consumer <SILENT | FAIL | FATAL> IDS numids id [id ...] [DELAY ms] [ERROR text]: releases entries that this
-// consumer has in flight.
+// XQ.NACK key group consumer <SILENT | FAIL | FATAL> IDS numids id [id ...] [DELAY ms] [ERROR text] [DEADID id]: releases
+// entries that this consumer has in flight.
 var xqNack = Parsed(Command{
 	Name:    "xq.nack",
-	Syntax:  "XQ.NACK key group consumer <SILENT | FAIL | FATAL> IDS numids id [id ...] [DELAY milliseconds] [ERROR text]",
+	Syntax:  "XQ.NACK key group consumer <SILENT | FAIL | FATAL> IDS numids id [id ...] [DELAY milliseconds] [ERROR text] [DEADID id]",
 	Summary: "Releases entries that a consumer could not process, for immediate or delayed redelivery.",
 	Differences: "FAIL counts as a delivery attempt, SILENT does not, and FATAL prevents further attempts: without DEADLETTER, a queue parks the job. Returns a number per ID: 1 if the entry " +
-		"was released or parked, 2 if it was dead-lettered, or -1 if this consumer does not own it (the entry is unchanged).",
+		"was released or parked, 2 if it was dead-lettered, or -1 if this consumer does not own it (the entry is unchanged). " +
+		"`DEADID`, with FATAL and one job of a work queue, names a dead letter that the worker has added itself: the job becomes `dead` without another one.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of entries in the PEL of the consumer group.",
 	Level: 2,
 	Arguments: []Argument{
 		KeyArgument, groupArgument, consumerArgument, nackModeArgument, idsArgument,
 		{Name: "delay", Type: "integer", Token: "DELAY", Optional: true},
 		{Name: "text", Type: "string", Token: "ERROR", Optional: true},
+		{Name: "dead-id", Type: "string", Token: "DEADID", Optional: true, Since: "0.6.0"},
+	},
+	History: [][2]string{{"0.6.0", "Added the `DEADID` option."}},
+	Forms:   []Form{{Name: "XQ.NACK with DEADID", Level: feature.JobRecords, Is: hasDeadID}},
+	FormerCheck: func(c *Call, args [][]byte) error {
+		if c.BelowLevel(feature.JobRecords) && hasDeadID(args) {
+			return ErrSyntax
+		}
+		return nil
 	},
 	Arity: -8, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "update"),
@@ -35,6 +48,17 @@ type xqNackOptions struct {
 	delay  int64 // negative to derive it from the mode
 	text   string
 	textAt int // the index of text in the arguments
+
+	hasDeadID bool
+	deadID    streams.ID
+}
+
+func hasDeadID(args [][]byte) bool {
+	if len(args) < 8 {
+		return false
+	}
+	o, _ := parseXQNack(args)
+	return o.hasDeadID
 }
 
 func parseXQNack(args [][]byte) (o xqNackOptions, err error) {
@@ -60,6 +84,12 @@ func parseXQNack(args [][]byte) (o xqNackOptions, err error) {
 			}
 		case EqualFold(args[i], "error"):
 			o.text, o.textAt = string(args[i+1]), i+1
+		case EqualFold(args[i], "deadid"):
+			o.hasDeadID = true
+			o.deadID, err = parseID(args[i+1])
+			if err != nil {
+				return o, err
+			}
 		default:
 			return o, ErrSyntax
 		}
@@ -67,6 +97,9 @@ func parseXQNack(args [][]byte) (o xqNackOptions, err error) {
 	}
 	if o.ids == nil {
 		return o, errNackNoIDs
+	}
+	if o.hasDeadID && (o.mode != nackFatal || len(o.ids) > 1) {
+		return o, errors.New("ERR DEADID needs FATAL and exactly one ID")
 	}
 	return o, checkIDs(o.ids)
 }
@@ -85,8 +118,18 @@ func runXQNack(c *Call, o xqNackOptions) error {
 	if err != nil {
 		return err
 	}
+	if o.hasDeadID && !q.Policy().Queue() {
+		return errNotQueue
+	}
 	eachOwned(c, q, o.ids, func(p groups.Pending) int64 {
-		return releaseEntry(c, q, p, release{mode: o.mode, count: o.count(p.Count), delay: o.delay, text: o.text})
+		r := release{mode: o.mode, count: o.count(p.Count), delay: o.delay, text: o.text}
+		if !o.hasDeadID || q.Aborted(p.ID) {
+			return releaseEntry(c, q, p, r)
+		}
+		recordFailure(c, q.Group, p.ID, r)
+		q.Rules().AbandonBatch(p)
+		q.isReleased = true // the entry may have held back others
+		return finishDead(c, q, p, o.deadID)
 	})
 	if q.isReleased || q.Room() > 0 && q.Policy().MaxInFlight > 0 {
 		c.SignalKey(k, c.Args[1])

@@ -9,17 +9,23 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
-// XQ.TOUCH key group consumer IDS numids id [id ...] [PROGRESS text]: extends the acknowledgment deadline of a consumer's entries.
+// XQ.TOUCH key group consumer IDS numids id [id ...] [PROGRESS text | ERROR text]: extends the acknowledgment deadline of a consumer's entries.
 var xqTouch = Parsed(Command{
-	Name: "xq.touch", Syntax: "XQ.TOUCH key group consumer IDS numids id [id ...] [PROGRESS text]",
+	Name: "xq.touch", Syntax: "XQ.TOUCH key group consumer IDS numids id [id ...] [PROGRESS text | ERROR text]",
 	Summary: "Resets the acknowledgment timeout of entries that a consumer is still processing, to prevent their redelivery.",
 	Differences: "Returns a number per ID: 1 on success, or -1 if this consumer does not own the entry or the job was canceled (the entry is unchanged). " +
-		"`PROGRESS` sets the progress of one job in a work queue, at most 1 KiB.",
+		"`PROGRESS` sets the progress of one job in a work queue, at most 1 KiB. `ERROR` sets its error and clears its progress, " +
+		"for a worker that retries the job without releasing it.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of entries in the PEL of the consumer group.",
-	Level:     2,
-	Arguments: []Argument{KeyArgument, groupArgument, consumerArgument, idsArgument, {Name: "text", Type: "string", Token: "PROGRESS", Optional: true, Since: "0.6.0"}},
-	History:   [][2]string{{"0.6.0", "Added the `PROGRESS` option."}},
-	Forms:     []Form{{Name: "XQ.TOUCH with PROGRESS", Level: feature.JobRecords, Is: hasProgress}},
+	Level: 2,
+	Arguments: []Argument{KeyArgument, groupArgument, consumerArgument, idsArgument, {Name: "report", Type: "oneof", Optional: true, Since: "0.6.0", Args: []Argument{
+		{Name: "progress", Type: "string", Token: "PROGRESS"}, {Name: "error", Type: "string", Token: "ERROR"},
+	}}},
+	History: [][2]string{{"0.6.0", "Added the `PROGRESS` and `ERROR` options."}},
+	Forms: []Form{
+		{Name: "XQ.TOUCH with PROGRESS", Level: feature.JobRecords, Is: hasProgress},
+		{Name: "XQ.TOUCH with ERROR", Level: feature.JobRecords, Is: hasTouchError},
+	},
 	FormerCheck: func(c *Call, args [][]byte) (err error) {
 		if c.BelowLevel(feature.JobRecords) {
 			_, err = parseTouchedIDs(args)
@@ -27,21 +33,29 @@ var xqTouch = Parsed(Command{
 		return err
 	},
 	Arity: -7, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:  OneKey(1, "RW", "update"),
-	Class: Log,
+	Keys:    OneKey(1, "RW", "update"),
+	Class:   Log,
+	Shorten: shortenTouchError,
 }, parseTouch, runXQTouch, ownsNone)
 
 func hasProgress(args [][]byte) bool {
 	return len(args) >= 9 && EqualFold(args[len(args)-2], "progress")
 }
 
+func hasTouchError(args [][]byte) bool {
+	return len(args) >= 9 && EqualFold(args[len(args)-2], "error")
+}
+
 func parseTouch(args [][]byte) ([][]byte, error) {
-	if !hasProgress(args) {
+	if !hasProgress(args) && !hasTouchError(args) {
 		return parseTouchedIDs(args)
 	}
 	ids, err := parseTouchedIDs(args[:len(args)-2])
 	if err == nil && len(ids) > 1 {
-		return nil, errors.New("ERR PROGRESS needs exactly one ID")
+		return nil, errors.New("ERR PROGRESS and ERROR need exactly one ID")
+	}
+	if hasTouchError(args) {
+		return ids, err
 	}
 	return ids, cmp.Or(err, checkLength("progress", args[len(args)-1], maxProgress))
 }
@@ -66,8 +80,8 @@ func runXQTouch(c *Call, ids [][]byte) error {
 	if err != nil {
 		return err
 	}
-	progress := hasProgress(c.Args)
-	if progress && !q.Policy().Queue() {
+	progress, failed := hasProgress(c.Args), hasTouchError(c.Args)
+	if (progress || failed) && !q.Policy().Queue() {
 		return errNotQueue
 	}
 	eachOwned(c, q, ids, func(p groups.Pending) int64 {
@@ -76,6 +90,10 @@ func runXQTouch(c *Call, ids [][]byte) error {
 		}
 		if progress {
 			q.RecordProgress(p.ID, string(c.Args[len(c.Args)-1]))
+		}
+		if failed {
+			recordFailure(c, q.Group, p.ID, release{mode: nackFail, text: string(c.Args[len(c.Args)-1])})
+			q.ClearProgress(p.ID)
 		}
 		p.Time = c.Now
 		q.Put(p)

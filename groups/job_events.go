@@ -24,6 +24,14 @@ func (g *Group) RecordProgress(id streams.ID, text string) {
 	}
 }
 
+// ClearProgress removes the progress of a pending entry. The caller also updates the entry with Put.
+func (g *Group) ClearProgress(id streams.ID) {
+	if d := g.detailOf(id); d.hasText {
+		d.text, d.hasText = "", false
+		g.records.ofPending.set(d)
+	}
+}
+
 // RecordError sets the last error of a pending entry. Call it before the entry is released.
 func (g *Group) RecordError(id streams.ID, text string) {
 	p, pending := g.Get(id)
@@ -162,10 +170,7 @@ func (g *Group) recordPut(old, p Pending, replaced bool) {
 			g.Ack(p.ID)
 		}
 	case p.Owner != old.Owner || p.Count > old.Count:
-		if d := r.ofPending.get(p.ID); d.hasText {
-			d.text, d.hasText = "", false
-			r.ofPending.set(d)
-		}
+		g.ClearProgress(p.ID)
 	}
 }
 

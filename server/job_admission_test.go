@@ -41,6 +41,8 @@ const (
 	jobsWithoutSpace = `
 		XQ.ACK KEY g #0 @x => ^(OOM|MISCONF) .*limited to 1024 bytes.*XACK
 		XQ.TOUCH KEY g c IDS 1 #0 PROGRESS @ => ^.1.$
+		XQ.TOUCH KEY g c IDS 1 #0 ERROR @@ => ^.1.$
+		XQ.JOB KEY g #0 => error x{256} progress
 		XQ.ACK KEY g #0 @ => ^1$
 		XQ.NACK KEY g c FAIL ERROR @@ IDS 1 #1 => ^.1.$
 		XQ.JOB KEY g #1 => error x{256} progress
@@ -97,6 +99,8 @@ func TestJobCommandsBelowTheirLevel(t *testing.T) {
 			XQ.ALTER KEY GROUP g UNSET HISTORY => LATER
 			XREADGROUP GROUP g c BLOCK 0 STREAMS KEY >
 			XQ.TOUCH KEY g c IDS 1 # PROGRESS half => LATER
+			XQ.TOUCH KEY g c IDS 1 # ERROR boom => LATER
+			XQ.NACK KEY g c FATAL IDS 1 # DEADID 7-7 => LATER
 			XQ.ACK KEY g # result => LATER
 			XQ.ABORT KEY # => LATER
 			XQ.JOB KEY g # => running

@@ -57,6 +57,18 @@ func TestTopicRecordsItsJobs(t *testing.T) {
 	})
 }
 
+func TestTopicRecordsTheFailuresThatAWorkerHandles(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, runningJobs(t, c, "t")(`
+			XQ.TOUCH t g c IDS 2 #0 #1 ERROR boom => exactly one ID
+			XQ.NACK t g c FATAL IDS 2 #0 #1 DEADID 7-7 => exactly one ID
+			XQ.TOUCH t g c IDS 1 #1 ERROR @@
+			XQ.JOB t g #1 => running .*error @@ progress
+			XQ.NACK t g c FATAL DEADID 7-7 IDS 1 #1 ERROR bad => ^.2.$
+			XQ.JOB t g #1 => dead .*error bad .*dead-id 7-7`))
+	})
+}
+
 func TestTopicFindsAJobByName(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		c.expect(t, "XQ.SET t GROUP g ACKWAIT 9000000 HISTORY 9000000\nXQ.JOB t g NAME n => unknown")
