@@ -9,7 +9,7 @@ import (
 
 // Batch returns a Handler that calls f with several messages at once: as soon as size messages have arrived, or once the duration wait
 // has elapsed since the first. The result of f applies to all messages of the batch. The Consumer needs a Concurrency of at least
-// size.
+// size. SetResult and SetProgress have no effect in f.
 func Batch(size int, wait time.Duration, f func(context.Context, []Message) error) Handler {
 	b := &batcher{size: size, wait: wait, f: f}
 	return b.add
@@ -37,7 +37,7 @@ func (b *batcher) add(ctx context.Context, m Message) error {
 	b.mu.Lock()
 	c := b.next
 	if c == nil {
-		c = &batchCall{ctx: ctx, ended: make(chan struct{})}
+		c = &batchCall{ctx: withoutAttempt(ctx), ended: make(chan struct{})}
 		b.next = c
 		time.AfterFunc(b.wait, func() { b.call(c) })
 	}

@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"context"
+	"log/slog"
 	"time"
 )
 
@@ -26,6 +27,11 @@ type Subscription struct {
 	Attempts   int   // maximum deliveries of a message; negative for unlimited
 	Prefetch   int   // maximum number of messages that the consumer holds at a time; 0 if unknown
 	Rules      Rules // see RuleSource
+
+	// These are the Consumer's fields. Only a JobSource applies them.
+	History, ConsumerIdle time.Duration
+	HistoryBytes          int64
+	Logger                *slog.Logger // for failures that a Source does not return; may be nil
 }
 
 // Delivery is a message that a group member holds until it acknowledges, dead-letters (Bury) or releases it.
@@ -36,6 +42,12 @@ type Delivery struct {
 	Receipt any
 	// Skipped is set by a RuleSource for a message that does not match Rules.Filter. It is acknowledged without being processed.
 	Skipped bool
+
+	// The remaining fields apply only to a JobSource.
+	JobID     string // the ID for the methods of Queue
+	Suspect   bool   // set by Receive: this is the last attempt, and the previous one may have crashed
+	Cancelled bool   // set by Renew for a lost message: it was aborted, and must still be acknowledged
+	Result    []byte // for Ack to store, unless it is nil
 }
 
 // Source receives and acknowledges messages as one member of a consumer group. Receive runs concurrently with the other methods, which
@@ -52,4 +64,19 @@ type Source interface {
 	// Release returns messages to the group for immediate redelivery, with the same Attempt.
 	Release(ctx context.Context, ds ...*Delivery) error
 	Close() error
+}
+
+// JobSource is a Source whose system keeps the status of each message. Its Ack must succeed even if
+// a result cannot be stored, and its Release must not use up an attempt.
+type JobSource interface {
+	Source
+	// Report updates the status of messages. It ignores those that the member no longer holds.
+	Report(ctx context.Context, reports ...Report) error
+}
+
+// Report is a change in the status of an unfinished message.
+type Report struct {
+	Delivery *Delivery
+	Err      error   // if not nil, an attempt has failed, which clears its progress
+	Progress *string // if not nil, the progress of the current attempt; it is newer than Err
 }

@@ -29,6 +29,19 @@ type Consumer struct {
 	Rules       Rules                 // filters, fairness, priorities, rate limits and one active member
 	Classify    func(err error) Class // default messaging.Classify
 	Logger      *slog.Logger          // nil disables logging
+
+	// Timeout cancels the context of a handler with ErrTimeout; 0 means never. If the handler has not
+	// returned 5 s later, the attempt fails anyway. The handler counts toward Concurrency until it
+	// returns, and its result is ignored. If only such handlers have run for a minute, with no slot
+	// free, Run returns ErrStuck.
+	Timeout time.Duration
+	// History is how long the status and result of a finished message are kept for Queue, and
+	// HistoryBytes limits their memory. They need Millrace 0.6; 0 keeps the group's setting.
+	History      time.Duration
+	HistoryBytes int64
+	// ConsumerIdle is the time, of at least a minute, after which Millrace forgets a member that was
+	// killed. 0 keeps the group's setting, and means an hour for a new group. Negative means never.
+	ConsumerIdle time.Duration
 }
 
 // Retry specifies how often a message is attempted, and the backoff between attempts. The zero value is 10 attempts, with a backoff
@@ -58,6 +71,9 @@ func (c *Consumer) Run(ctx context.Context) error {
 	}
 	s := newSession(w, source)
 	s.filter, err = w.Rules.localFilter(source)
+	if s.jobs == nil && (w.History != 0 || w.HistoryBytes != 0) {
+		err = fmt.Errorf("%w: History needs Millrace 0.6, and a Group", errors.ErrUnsupported)
+	}
 	if err != nil {
 		return errors.Join(err, source.Close())
 	}
@@ -73,6 +89,8 @@ func (c *Consumer) withDefaults() (*Consumer, error) {
 		return nil, errors.New("the consumer has no Handler")
 	case len(w.Topics) == 0:
 		return nil, errors.New("the consumer has no Topics")
+	case w.Concurrency < 0:
+		return nil, errors.New("the consumer has a negative Concurrency")
 	}
 	w.Concurrency = cmp.Or(w.Concurrency, defaultConcurrency)
 	w.Prefetch = max(cmp.Or(w.Prefetch, 4*w.Concurrency), w.Concurrency)
@@ -95,7 +113,7 @@ func (c *Consumer) subscribe(ctx context.Context) (Source, error) {
 	for try := 1; ; try++ {
 		source, err := c.Broker.Subscribe(ctx, Subscription{
 			Topics: c.Topics, Group: c.Group, DeadLetter: c.DeadLetter, FromNow: c.FromNow, Lease: c.Lease, Attempts: c.Retry.Attempts, Prefetch: c.Prefetch,
-			Rules: c.Rules,
+			Rules: c.Rules, History: c.History, HistoryBytes: c.HistoryBytes, ConsumerIdle: c.ConsumerIdle, Logger: c.Logger,
 		})
 		if err == nil {
 			lost.ended(c.Logger, receiving)

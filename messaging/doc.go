@@ -9,7 +9,7 @@
 //  1. Delivery is at-least-once: a message is acknowledged only after its handler has succeeded or it has become a dead letter,
 //     whatever crashes in between.
 //  2. A Consumer processes the messages of one key one at a time, in order. A message that waits for a retry blocks only the later
-//     messages of its key.
+//     messages of its key. A handler that ignores Consumer.Timeout is not waited for.
 //  3. A message keeps its ID on every retry. Publishing it again adds no duplicate if the system deduplicates by ID.
 //  4. Other programs may give several messages the same ID. Their Origin differs, and this package passes it on as DedupKey when it
 //     republishes them.

@@ -25,6 +25,12 @@ var (
 	// ErrDrain is the cause with which a handler's context is cancelled when it has not returned within Consumer.Drain after a
 	// shutdown.
 	ErrDrain = errors.New("the consumer stopped before all handlers had returned")
+	// ErrCancelled is the cause with which a handler's context is cancelled after Queue.Abort.
+	ErrCancelled = errors.New("the job was cancelled")
+	// ErrTimeout is wrapped by the cause with which a handler's context is cancelled after Consumer.Timeout.
+	ErrTimeout = errors.New("timed out")
+	// ErrStuck is returned by Consumer.Run if handlers that ignore Timeout prevent all work.
+	ErrStuck = errors.New("all handlers have ignored their timeout: restart the process")
 	// ErrDeliveries is the dead-letter cause for a message whose handlers never returned because their processes crashed.
 	ErrDeliveries = errors.New("delivered too often, and never finished")
 	// ErrNoRoute is returned by a Router for a message that no pattern matches.

@@ -2,9 +2,6 @@ package messaging
 
 import (
 	"context"
-	"fmt"
-	"maps"
-	"runtime/debug"
 	"slices"
 	"time"
 )
@@ -17,6 +14,7 @@ type flight struct {
 	finished  bool  // its handler has succeeded, or it will become a dead letter
 	succeeded bool  // counted in session.succeeded
 	lost      bool  // this consumer no longer holds the message
+	cancelled bool  // it is lost because the job was aborted
 	failures  int   // consecutive failures, including those that do not count as attempts
 	at        time.Time
 	cancel    context.CancelCauseFunc
@@ -30,15 +28,6 @@ type laneID struct{ topic, key string }
 type lane struct {
 	id      laneID
 	flights []*flight
-}
-
-func runningOf(flights []*flight) (out []*flight) {
-	for _, f := range flights {
-		if f.running || f.finished {
-			out = append(out, f)
-		}
-	}
-	return out
 }
 
 // enqueue adds received messages to the queues of their keys. A message without a key, or the first of its key, becomes ready to run.
@@ -84,28 +73,9 @@ func (s *session) start(f *flight) {
 		s.bury(f, ErrDeliveries)
 		return
 	}
-	ctx, cancel := context.WithCancelCause(s.base)
-	f.running, f.cancel = true, cancel
+	f.running = true
 	s.running++
-	m := f.Message
-	if m.Headers[headerRedrive] != "" { // strip the header: a handler may republish the message, and other groups would then skip it
-		m.Headers = maps.Clone(m.Headers)
-		delete(m.Headers, headerRedrive)
-	}
-	go func() {
-		defer cancel(nil)
-		s.results <- result{f, s.handle(ctx, m)}
-	}()
-}
-
-// handle calls the handler, and returns a panic as an error with the stack.
-func (s *session) handle(ctx context.Context, m Message) (err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
-		}
-	}()
-	return s.Handler(ctx, m)
+	s.launch(f)
 }
 
 // finish acknowledges, retries or dead-letters a message whose handler has returned.
@@ -122,7 +92,15 @@ func (s *session) finish(f *flight, err error) {
 		s.leaveLane(f)
 		return
 	}
-	switch class := s.Classify(err); {
+	class := s.Classify(err)
+	if class == Failed && s.base.Err() != nil { // the shutdown has interrupted the handler
+		class = Blameless
+	}
+	err = describe(err)
+	switch {
+	case f.cancelled:
+		s.outcomes.acks = append(s.outcomes.acks, f)
+		s.leaveLane(f)
 	case f.lost:
 		s.drop(f)
 		s.leaveLane(f)
@@ -133,6 +111,9 @@ func (s *session) finish(f *flight, err error) {
 			f.Attempt++
 		}
 		f.failures++
+		if s.jobs != nil {
+			s.reports.fail(f, err)
+		}
 		s.Logger.Debug("handler failed", "topic", f.Topic, "id", f.ID, "attempt", f.Attempt, "err", err)
 		if s.stopping {
 			s.drop(f)

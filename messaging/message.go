@@ -61,7 +61,8 @@ func Typed[T any](decode func(data []byte, v any) error, f func(ctx context.Cont
 	}
 }
 
-// Timeout returns middleware that cancels the handler's context after d.
+// Timeout returns middleware that cancels the handler's context after d. Consumer.Timeout also
+// covers a handler that ignores its context.
 func Timeout(d time.Duration) Middleware {
 	return func(next Handler) Handler {
 		return func(ctx context.Context, m Message) error {

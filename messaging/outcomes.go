@@ -18,6 +18,7 @@ func (q *outcomeQueue) empty() bool { return len(q.acks)+len(q.burials)+len(q.re
 type op struct {
 	kind    opKind
 	flights []*flight
+	reports map[*flight]Report // for opReport and opRelease
 	lost    []*Delivery
 	err     error
 }
@@ -29,6 +30,7 @@ const (
 	opRenew
 	opBury
 	opRelease
+	opReport
 )
 
 // opNames are used in log messages.
@@ -45,21 +47,42 @@ func (q *outcomeQueue) first(now time.Time) (at time.Time, is bool) {
 	return now, true
 }
 
-// next returns the next broker call to make. Lease renewals come first, as they can't wait.
-func (q *outcomeQueue) next(renew []*flight) (op, bool) {
-	if len(renew) > 0 {
+// nextOp returns the next broker call to make. Lease renewals come first, as they can't wait.
+func (s *session) nextOp(now time.Time) (op, bool) {
+	s.renewals.compact(len(s.held))
+	if renew := s.renewals.due(now, s.renewedLease()); len(renew) > 0 {
 		return op{kind: opRenew, flights: renew}, true
 	}
+	if !s.reports.notBefore.After(now) && s.reports.waiting() {
+		return op{kind: opReport, reports: s.reports.take()}, true
+	}
+	o, is := s.outcomes.next()
+	if o.kind == opRelease { // afterwards, the broker would ignore them
+		o.reports = s.reports.take()
+	}
+	return o, is
+}
+
+// maxResultBytes limits the results in one call, which delays the renewals on a slow link.
+const maxResultBytes = 256 << 10
+
+// next returns the call for the next outcomes.
+func (q *outcomeQueue) next() (op, bool) {
 	if q.empty() || q.notBefore.After(time.Now()) {
 		return op{}, false
 	}
 	var o op
 	switch {
 	case len(q.acks) > 0:
-		o = op{kind: opAck, flights: q.acks}
-		q.acks = nil
+		n := 0
+		for size := 0; n < len(q.acks) && size < maxResultBytes; n++ {
+			size += len(q.acks[n].Result)
+		}
+		o = op{kind: opAck, flights: q.acks[:n]}
+		q.acks = append([]*flight(nil), q.acks[n:]...)
 	case len(q.burials) > 0:
-		o = op{kind: opBury, flights: q.burials[:1]}
+		o = op{kind: opBury, flights: []*flight{q.burials[0]}}
+		q.burials[0] = nil
 		q.burials = q.burials[1:]
 	default:
 		o = op{kind: opRelease, flights: q.releases}
@@ -84,7 +107,10 @@ func (s *session) runOps(ctx context.Context) {
 			o.lost, o.err = s.source.Renew(within, ds...)
 		case opBury:
 			o.err = s.source.Bury(within, ds[0], o.flights[0].cause)
+		case opReport:
+			o.err = s.report(within, o.reports)
 		case opRelease:
+			_ = s.report(within, o.reports) // the release matters more
 			o.err = s.source.Release(within, ds...)
 		}
 		cancel()
@@ -94,6 +120,10 @@ func (s *session) runOps(ctx context.Context) {
 
 // finishOp handles the result of a broker call (an acknowledgement, renewal, dead letter or release). A failed call is retried.
 func (s *session) finishOp(o op, now time.Time) {
+	if o.kind == opReport {
+		s.reported(o, now)
+		return
+	}
 	refused := Classify(o.err) == Hopeless
 	if o.err == nil || refused {
 		s.lost.ended(s.Logger, acknowledging)
@@ -131,7 +161,7 @@ func (s *session) finishOp(o op, now time.Time) {
 // renewed handles the result of a renewal.
 func (s *session) renewed(o op, now time.Time) {
 	if o.err != nil {
-		s.renewals.retry(o.flights, now, reconnectDelay(s.outcomes.failures), s.Lease)
+		s.renewals.retry(o.flights, now, reconnectDelay(s.outcomes.failures), s.renewedLease())
 		return
 	}
 	for _, d := range o.lost {
@@ -139,17 +169,30 @@ func (s *session) renewed(o op, now time.Time) {
 		if f == nil || f.finished {
 			continue
 		}
-		s.Logger.Warn("lease expired; message was redelivered to another consumer", "topic", f.Topic, "id", f.ID)
-		s.drop(f)
-		if f.running {
-			f.cancel(ErrLeaseLost) // the handler's result is then used only if it is a success
-		} else {
-			s.leaveLane(f)
-		}
+		s.lose(f, d.Cancelled)
 	}
 	for _, f := range o.flights {
 		if !f.lost {
 			s.renewals.add(f, now)
 		}
+	}
+}
+
+// lose gives up a message whose lease could not be renewed.
+func (s *session) lose(f *flight, cancelled bool) {
+	cause := ErrCancelled
+	if !cancelled {
+		cause = ErrLeaseLost
+		s.Logger.Warn("lease expired; message was redelivered to another consumer", "topic", f.Topic, "id", f.ID)
+	}
+	f.cancelled = cancelled
+	s.drop(f)
+	if f.running {
+		f.cancel(cause) // the handler's result is then used only if it is a success
+		return
+	}
+	s.leaveLane(f)
+	if cancelled {
+		s.outcomes.acks = append(s.outcomes.acks, f)
 	}
 }

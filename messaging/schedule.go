@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"container/heap"
+	"slices"
 	"time"
 )
 
@@ -92,6 +93,7 @@ func (r *renewals) due(now time.Time, lease time.Duration) (out []*flight) {
 		if f := r.queue[0].flight; !f.lost {
 			out = append(out, f)
 		}
+		r.queue[0].flight = nil
 		r.queue = r.queue[1:]
 	}
 	return out
@@ -101,5 +103,12 @@ func (r *renewals) clean() {
 	for len(r.queue) > 0 && r.queue[0].flight.lost {
 		r.queue[0].flight = nil
 		r.queue = r.queue[1:]
+	}
+}
+
+// compact removes finished messages from behind a slow one, which would keep them in memory.
+func (r *renewals) compact(held int) {
+	if len(r.queue) > 2*held {
+		r.queue = slices.DeleteFunc(r.queue, func(n renewal) bool { return n.flight.lost })
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/filter"
@@ -14,6 +15,7 @@ import (
 type session struct {
 	*Consumer
 	source Source
+	jobs   JobSource      // the source, or nil if it is no JobSource
 	filter *filter.Filter // nil if the source applies it
 	lost   outage
 
@@ -23,9 +25,12 @@ type session struct {
 	retries  schedule  // messages that wait for a retry
 	renewals renewals
 	running  int
+	stuck    stuckHandlers // not counted in running
 	// succeeded is how many of the held messages are processed but not yet acknowledged.
 	succeeded int
 	outcomes  outcomeQueue
+	reports   reportQueue
+	isolation isolation
 
 	want           chan int // number of messages for the receiving goroutine to fetch
 	received       chan received
@@ -48,22 +53,26 @@ type received struct {
 
 // result is the return value of a handler.
 type result struct {
-	flight *flight
+	flight *flight // nil if a stuck handler has returned
 	err    error
+	value  []byte // from SetResult
+	stuck  bool   // the handler has not returned
 }
 
 func newSession(c *Consumer, source Source) *session {
+	jobs, _ := source.(JobSource)
 	return &session{
-		Consumer: c, source: source,
+		Consumer: c, source: source, jobs: jobs, reports: reportQueue{added: make(chan struct{}, 1)},
 		held: map[any]*flight{}, lanes: map[laneID]*lane{},
 		want: make(chan int, 1), received: make(chan received, 1),
-		ops: make(chan op, 1), opsDone: make(chan op, 1), results: make(chan result, c.Concurrency),
+		ops: make(chan op, 1), opsDone: make(chan op, 1), results: make(chan result, 2*c.Concurrency), // a stuck handler has two
 	}
 }
 
 func (s *session) run(ctx context.Context) error {
 	s.base, s.cancelHandlers = context.WithCancelCause(context.WithoutCancel(ctx))
 	defer s.cancelHandlers(nil)
+	defer s.leaveGate()
 	defer close(s.want)
 	defer close(s.ops)
 	go s.receive(s.base)
@@ -82,6 +91,10 @@ func (s *session) run(ctx context.Context) error {
 		drainTimer.Reset(s.Drain)
 	}
 	for {
+		if s.stuck.count == s.Concurrency && !s.stopping && time.Since(s.stuck.since) >= maxStuck {
+			s.fatal = ErrStuck
+			end()
+		}
 		s.dispatch(time.Now())
 		if s.stopping && s.idle() {
 			return errors.Join(s.fatal, s.source.Close())
@@ -96,16 +109,16 @@ func (s *session) run(ctx context.Context) error {
 				s.fatal = fmt.Errorf("receive from %v: %w", s.Topics, r.err)
 				end()
 			}
-			s.enqueue(r.deliveries, time.Now())
+			s.admit(r.deliveries, time.Now())
 		case r := <-s.results:
-			s.finish(r.flight, r.err)
+			s.collect(r)
 			for range len(s.results) { // handle all queued results at once: a pass through the select costs more than a fast handler
-				r = <-s.results
-				s.finish(r.flight, r.err)
+				s.collect(<-s.results)
 			}
 		case o := <-s.opsDone:
 			s.opRunning = false
 			s.finishOp(o, time.Now())
+		case <-s.reports.added:
 		case <-timer.C:
 		case <-drainTimer.C:
 			if drained {
@@ -121,8 +134,13 @@ func (s *session) run(ctx context.Context) error {
 // drain releases the messages whose handlers have not started. Running handlers may finish.
 func (s *session) drain() {
 	s.stopping = true
+	s.releaseWaiting(nil)
+}
+
+// releaseWaiting releases the messages that wait for a handler or a retry. except may be nil.
+func (s *session) releaseWaiting(except *flight) {
 	release := func(f *flight) {
-		if !f.running && !f.finished {
+		if !f.running && !f.finished && f != except {
 			s.drop(f)
 			s.outcomes.releases = append(s.outcomes.releases, f)
 		}
@@ -137,7 +155,7 @@ func (s *session) drain() {
 	}
 	s.ready, s.retries = nil, nil
 	for id, l := range s.lanes {
-		l.flights = runningOf(l.flights)
+		l.flights = slices.DeleteFunc(l.flights, func(f *flight) bool { return f.lost && !f.running })
 		if len(l.flights) == 0 {
 			delete(s.lanes, id)
 		}
@@ -151,8 +169,13 @@ func (s *session) idle() bool {
 
 // dispatch starts whatever can start now: handlers, a receive, and the next acknowledgement or other broker call.
 func (s *session) dispatch(now time.Time) {
+	limit := s.isolate(now)
+	if s.stuck.count == s.Concurrency {
+		s.releaseWaiting(nil)
+		limit = 0
+	}
 	s.ready = append(s.ready, s.retries.due(now)...)
-	for len(s.ready) > 0 && s.running < s.Concurrency {
+	for len(s.ready) > 0 && s.hasFreeSlot() {
 		f := s.ready[0]
 		s.ready[0] = nil
 		s.ready = s.ready[1:]
@@ -160,16 +183,27 @@ func (s *session) dispatch(now time.Time) {
 			s.start(f)
 		}
 	}
-	if free := s.capacity(); !s.receiveRunning && !s.stopping && free > 0 && (2*free >= s.Prefetch || s.running < s.Concurrency) {
+	if free := min(s.capacity(), limit); !s.receiveRunning && !s.stopping && free > 0 && (2*free >= s.Prefetch || s.hasFreeSlot()) {
 		s.receiveRunning = true
 		s.want <- free
 	}
 	if !s.opRunning {
-		if o, is := s.outcomes.next(s.renewals.due(now, s.Lease)); is {
+		if o, is := s.nextOp(now); is {
 			s.opRunning = true
 			s.ops <- o
 		}
 	}
+}
+
+func (s *session) hasFreeSlot() bool { return s.running+s.stuck.count < s.Concurrency }
+
+// renewedLease returns the lease by which renewals are timed. They also detect cancelled messages,
+// so they are frequent in a program that follows its jobs.
+func (s *session) renewedLease() time.Duration {
+	if s.History > 0 {
+		return min(s.Lease, 6*time.Second)
+	}
+	return s.Lease
 }
 
 // capacity returns how many more messages this member may hold. Messages that are processed but not yet acknowledged do not count,
@@ -181,10 +215,16 @@ func (s *session) capacity() int {
 // next returns the time until the next message retry, lease renewal or broker call is due.
 func (s *session) next(now time.Time) time.Duration {
 	wait := time.Hour
+	if s.isolation.polling || s.stuck.count == s.Concurrency {
+		wait = pollInterval
+	}
+	if !s.opRunning && s.reports.waiting() {
+		wait = min(wait, s.reports.notBefore.Sub(now))
+	}
 	if at, is := s.retries.first(); is {
 		wait = min(wait, at.Sub(now))
 	}
-	if at, is := s.renewals.first(s.Lease); is && !s.opRunning {
+	if at, is := s.renewals.first(s.renewedLease()); is && !s.opRunning {
 		wait = min(wait, at.Sub(now))
 	}
 	if at, is := s.outcomes.first(now); is && !s.opRunning {

@@ -19,7 +19,20 @@ func (w watched) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	if err != nil {
 		return nil, err
 	}
+	if jobs, is := source.(messaging.JobSource); is {
+		return watchedJobs{watchedSource{source, w.state}, jobs}, nil
+	}
 	return watchedSource{source, w.state}, nil
+}
+
+type watchedJobs struct {
+	watchedSource
+	jobs messaging.JobSource
+}
+
+// Report implements messaging.JobSource.
+func (w watchedJobs) Report(ctx context.Context, reports ...messaging.Report) error {
+	return w.jobs.Report(ctx, reports...)
 }
 
 type watchedSource struct {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -24,12 +25,18 @@ type Broker struct {
 	// even if they are unread.
 	MaxLen int64
 	MaxAge time.Duration
+	// MaxBytes is like MaxLen, for the stored size. At Refuse messages or RefuseBytes, a topic rejects
+	// new messages, and Producer retries them. Redis supports none of the three.
+	MaxBytes, Refuse, RefuseBytes int64
 	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
 	// up to 256, and needs Millrace 0.4.0 on every node. Message.Key selects the shard. Existing topics are used as they are, with or
-	// without Shards. MaxLen applies to each shard.
+	// without Shards. Limits of length and size apply to each shard.
 	Shards int
 
 	client redis.UniversalClient
+	links  links
+	waits  waitSlots
+	slow   atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
 
 	mu         sync.Mutex
 	server     *capabilities     // nil if not known yet
@@ -51,8 +58,9 @@ func Open(url string) (*Broker, error) {
 
 // New returns a Broker that uses an existing client, which Close closes. The client's own retries should be disabled.
 func New(c redis.UniversalClient) *Broker {
-	silence(c)
-	return &Broker{client: c, configured: map[string]layout{}}
+	b := &Broker{client: c, waits: newWaitSlots(c), configured: map[string]layout{}}
+	hookDials(c, &b.links)
+	return b
 }
 
 // Client returns the client, for commands that package messaging does not cover.
@@ -74,12 +82,28 @@ func producer(id string) string {
 // Publish implements messaging.Broker. The messages of a topic are added in one transaction; in a sharded topic,
 // those of each key. If only some are stored, as at a REFUSE limit, it returns a PartialError.
 func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
+	ids := make([]string, len(msgs))
+	err := b.publish(ctx, msgs, ids)
+	if err == nil {
+		return nil
+	}
+	stored := make([]bool, len(msgs))
+	for i, id := range ids {
+		stored[i] = id != ""
+	}
+	if slices.Contains(stored, true) {
+		return &messaging.PartialError{Broker: b, Stored: stored, Err: err}
+	}
+	return err
+}
+
+// publish sets ids[i] to the entry ID of message i if the server has confirmed it.
+func (b *Broker) publish(ctx context.Context, msgs []messaging.Message, ids []string) error {
 	has, err := b.capabilities(ctx)
 	if err != nil {
 		return err
 	}
-	all := make([]bool, len(msgs))
-	for stored := all; len(msgs) > 0; {
+	for stored := ids; len(msgs) > 0; {
 		n := 1
 		for n < len(msgs) && msgs[n].Topic == msgs[0].Topic {
 			n++
@@ -89,25 +113,23 @@ func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 			err = b.add(ctx, has, msgs[:n], stored)
 		}
 		if err != nil {
-			err = b.explain(ctx, err, msgs[:n])
-			if slices.Contains(all, true) {
-				return &messaging.PartialError{Broker: b, Stored: all, Err: err}
-			}
-			return err
+			return b.explain(ctx, err, msgs[:n])
 		}
 		msgs, stored = msgs[n:], stored[n:]
 	}
 	return nil
 }
 
-// add adds messages of one topic, and sets stored[i] if the server has confirmed message i.
-func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Message, stored []bool) error {
+// add adds messages of one topic, and sets stored[i] to the entry ID if the server has confirmed message i.
+func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Message, stored []string) error {
 	l, err := b.configureTopic(ctx, has, msgs[0].Topic)
 	if err != nil {
 		return err
 	}
+	client, sent := b.clientFor(payloadSize(msgs))
+	defer sent()
 	if l.sharded() {
-		return b.addSharded(ctx, l, msgs, stored)
+		return b.addSharded(ctx, client, l, msgs, stored)
 	}
 	adds := make([]*redis.XAddArgs, len(msgs))
 	for i := range msgs {
@@ -121,18 +143,17 @@ func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Me
 		}
 	}
 	if len(adds) == 1 {
-		err := b.client.XAdd(ctx, adds[0]).Err()
-		stored[0] = err == nil
+		stored[0], err = client.XAdd(ctx, adds[0]).Result()
 		return b.Failure(err)
 	}
-	var sent []*redis.StringCmd
-	err = b.Transaction(ctx, msgs[0].Topic, func(p redis.Pipeliner) {
+	var replies []*redis.StringCmd
+	err = b.transaction(ctx, client, msgs[0].Topic, func(p redis.Pipeliner) {
 		for _, a := range adds {
-			sent = append(sent, p.XAdd(ctx, a))
+			replies = append(replies, p.XAdd(ctx, a))
 		}
 	})
-	for i, c := range sent {
-		stored[i] = c.Val() != ""
+	for i, c := range replies {
+		stored[i] = c.Val()
 	}
 	return b.Failure(err)
 }
@@ -149,7 +170,7 @@ func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic st
 	if err != nil {
 		return l, err
 	}
-	if err := b.setRetention(ctx, has, topic); err != nil {
+	if err := b.setRetention(ctx, has, topic, l); err != nil {
 		return l, b.Failure(err)
 	}
 	if err := b.setDeduplication(ctx, has, topic, l); err != nil {
@@ -161,18 +182,36 @@ func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic st
 	return l, nil
 }
 
-func (b *Broker) setRetention(ctx context.Context, has *capabilities, topic string) error {
-	if !has.queues || b.MaxLen <= 0 && b.MaxAge <= 0 {
+func (b *Broker) setRetention(ctx context.Context, has *capabilities, topic string, l layout) error {
+	var limits []any
+	limit := func(name string, value int64) {
+		if value > 0 {
+			limits = append(limits, name, value)
+		}
+	}
+	limit("MAXLEN", b.MaxLen)
+	limit("MAXAGE", millis(b.MaxAge))
+	limit("MAXBYTES", b.MaxBytes)
+	if limits != nil {
+		limits = append(limits, "ACKED")
+	}
+	limit("REFUSE", b.Refuse)
+	limit("REFUSEBYTES", b.RefuseBytes)
+	if l.sharded() && max(b.Refuse, b.RefuseBytes) > 0 {
+		limits = append(limits, "PERSHARD")
+	}
+	if !has.queues || limits == nil {
 		return nil
 	}
-	args := []any{"XQ.SET", topic}
-	if b.MaxLen > 0 {
-		args = append(args, "MAXLEN", b.MaxLen)
+	return b.client.Do(ctx, append([]any{"XQ.SET", topic}, limits...)...).Err()
+}
+
+// millis rounds up, because 0 turns a setting off.
+func millis(d time.Duration) int64 {
+	if d%time.Millisecond > 0 {
+		return d.Milliseconds() + 1
 	}
-	if b.MaxAge > 0 {
-		args = append(args, "MAXAGE", b.MaxAge.Milliseconds())
-	}
-	return b.client.Do(ctx, append(args, "ACKED")...).Err()
+	return d.Milliseconds()
 }
 
 func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic string, l layout) error {

@@ -24,7 +24,7 @@ type capabilities struct {
 	noEvict     bool // XADD ... NOEVICT
 	claims      bool // XREADGROUP ... CLAIM
 	nacks       bool // XNACK
-	maxCount    bool // XREADGROUP ... MAXCOUNT
+	maxCount    bool // XREADGROUP ... MAXCOUNT and MAXSIZE
 	maxIDMPSize int  // the maximum for IDMP-MAXSIZE
 }
 
@@ -112,7 +112,11 @@ func (b *Broker) Failure(err error) error {
 	if !errors.As(err, &reply) || errors.Is(err, redis.Nil) {
 		return err
 	}
-	if errcode.RuleOf(err).Retry != errcode.Never {
+	rule := errcode.RuleOf(err)
+	if rule.Reconnect {
+		b.links.retire()
+	}
+	if rule.Retry != errcode.Never {
 		return err
 	}
 	return messaging.Permanent(err)

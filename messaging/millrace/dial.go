@@ -8,30 +8,36 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// silence keeps a client from logging failed connection attempts. go-redis writes a line to stderr for each attempt, whereas package
+// hookDials wraps the connections of a client, and keeps it from logging failed connection attempts.
+// go-redis writes a line to stderr for each attempt, whereas package
 // messaging logs an outage once. A cluster client has one client per node.
-func silence(c redis.UniversalClient) {
+func hookDials(c redis.UniversalClient, l *links) {
 	switch c := c.(type) {
 	case *redis.ClusterClient:
-		c.OnNewNode(func(node *redis.Client) { node.AddHook(quietDial{}) })
+		c.OnNewNode(func(node *redis.Client) { node.AddHook(quietDial{l}) })
 	case *redis.Ring:
-		c.OnNewNode(func(node *redis.Client) { node.AddHook(quietDial{}) })
+		c.OnNewNode(func(node *redis.Client) { node.AddHook(quietDial{l}) })
+	case *redis.Client:
+		if o := c.Options(); o.ClientSideCache != nil || o.ClientSideCacheConfig != nil {
+			l = nil // the cache inspects the connections for invalidations
+		}
+		c.AddHook(quietDial{l})
 	default:
-		c.AddHook(quietDial{})
+		c.AddHook(quietDial{l})
 	}
 }
 
 // quietDial is a redis.Hook that keeps go-redis from logging a dial error. It returns a connection on which every read and write fails
 // with that error.
-type quietDial struct{}
+type quietDial struct{ links *links }
 
-func (quietDial) DialHook(dial redis.DialHook) redis.DialHook {
+func (q quietDial) DialHook(dial redis.DialHook) redis.DialHook {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		nc, err := dial(ctx, network, addr)
 		if err != nil {
 			return unconnected{err}, nil
 		}
-		return nc, nil
+		return q.links.wrap(nc), nil
 	}
 }
 

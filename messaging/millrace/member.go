@@ -2,7 +2,9 @@ package millrace
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -19,11 +21,21 @@ const maxHeld = 1 << 20
 type receipt struct{ topic, id string }
 
 // Receive implements messaging.Source.
-func (m *member) Receive(ctx context.Context, limit int) (out []*messaging.Delivery, err error) {
+func (m *member) Receive(ctx context.Context, limit int) ([]*messaging.Delivery, error) {
+	defer m.renewInTransit(ctx)()
+	out, err := m.receive(ctx, limit)
+	m.markSuspects(ctx, out)
+	return out, err
+}
+
+func (m *member) receive(ctx context.Context, limit int) (out []*messaging.Delivery, err error) {
 	topics := m.s.Topics
 	if _, cluster := m.client.(*redis.ClusterClient); cluster { // in a cluster, read one topic per call: the topics may be on different servers
 		topics = topics[m.turn%len(topics):][:1]
 		m.turn++
+	}
+	if m.released.Swap(false) {
+		m.swept = time.Time{}
 	}
 	if !m.has.claims && time.Since(m.swept) > m.s.Lease/2 {
 		for _, topic := range topics {
@@ -40,14 +52,14 @@ func (m *member) Receive(ctx context.Context, limit int) (out []*messaging.Deliv
 	}
 	command := []any{"xreadgroup", "group", m.s.Group, m.name}
 	if m.has.maxCount {
-		command = append(command, "maxcount", limit)
+		command = append(command, "maxcount", limit, "maxsize", maxReadBytes)
 	} else {
 		command = append(command, "count", max(limit/len(topics), 1))
 	}
 	if m.has.claims && m.s.Lease > 0 {
 		command = append(command, "claim", m.s.Lease.Milliseconds())
 	}
-	block := time.Second / time.Duration(max(1, len(m.s.Topics)/len(topics)))
+	block := m.maxBlock() / time.Duration(max(1, len(m.s.Topics)/len(topics)))
 	out, err = m.reader.read(ctx, command, block, topics, slices.Repeat([]string{">"}, len(topics)))
 	switch {
 	case err != nil && strings.HasPrefix(err.Error(), "NOGROUP"):
@@ -57,6 +69,9 @@ func (m *member) Receive(ctx context.Context, limit int) (out []*messaging.Deliv
 			}
 		}
 		return nil, fmt.Errorf("the consumer group was deleted and is being recreated: %s", err)
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		m.links.retire() // otherwise each pooled connection would time out in turn
+		return nil, m.Failure(err)
 	case err != nil:
 		return nil, m.Failure(err)
 	}
@@ -75,9 +90,7 @@ func (m *member) sweep(ctx context.Context, out []*messaging.Delivery, topic str
 			return out, err
 		}
 		if len(entries) > 0 {
-			counts, err := m.client.XPendingExt(ctx, &redis.XPendingExtArgs{
-				Stream: topic, Group: m.s.Group, Consumer: m.name, Start: entries[0].id, End: entries[len(entries)-1].id, Count: maxHeld,
-			}).Result()
+			counts, err := m.client.XPendingExt(ctx, m.pending(topic, entries[0].id, entries[len(entries)-1].id)).Result()
 			if err != nil {
 				return out, m.Failure(err)
 			}
@@ -122,6 +135,10 @@ func byTopic(ds []*messaging.Delivery, f func(topic string, ids []string) error)
 
 // Ack implements messaging.Source.
 func (m *member) Ack(ctx context.Context, ds ...*messaging.Delivery) error {
+	ds, err := m.ackResults(ctx, ds)
+	if err != nil {
+		return err
+	}
 	return byTopic(ds, func(topic string, ids []string) error {
 		return m.Failure(m.client.XAck(ctx, topic, m.s.Group, ids...).Err())
 	})
@@ -132,11 +149,7 @@ func (m *member) Renew(ctx context.Context, ds ...*messaging.Delivery) (lost []*
 	kept := map[receipt]bool{}
 	err = byTopic(ds, func(topic string, ids []string) error {
 		if m.has.queues {
-			args := []any{"XQ.TOUCH", topic, m.s.Group, m.name, "IDS", len(ids)}
-			for _, id := range ids {
-				args = append(args, id)
-			}
-			states, err := m.client.Do(ctx, args...).Int64Slice()
+			states, err := m.client.Do(ctx, m.touch(topic, ids...)...).Int64Slice()
 			for i, state := range states {
 				kept[receipt{topic, ids[i]}] = state == 1
 			}
@@ -158,12 +171,45 @@ func (m *member) Renew(ctx context.Context, ds ...*messaging.Delivery) (lost []*
 			lost = append(lost, d)
 		}
 	}
+	m.markCancelled(ctx, lost)
 	return lost, nil
+}
+
+// touch returns the command that renews the leases of entries.
+func (m *member) touch(topic string, ids ...string) []any {
+	args := []any{"XQ.TOUCH", topic, m.s.Group, m.name, "IDS", len(ids)}
+	for _, id := range ids {
+		args = append(args, id)
+	}
+	return args
+}
+
+// stillHeld returns the messages that the member still holds, for commands that do not check the
+// owner. It acknowledges the cancelled ones.
+func (m *member) stillHeld(ctx context.Context, ds ...*messaging.Delivery) ([]*messaging.Delivery, error) {
+	if !m.has.queues {
+		return ds, nil
+	}
+	lost, err := m.Renew(ctx, ds...)
+	if err != nil {
+		return nil, err
+	}
+	held := slices.DeleteFunc(slices.Clone(ds), func(d *messaging.Delivery) bool { return slices.Contains(lost, d) })
+	cancelled := slices.DeleteFunc(lost, func(d *messaging.Delivery) bool { return !d.Cancelled })
+	return held, m.Ack(ctx, cancelled...)
 }
 
 // Release implements messaging.Source.
 func (m *member) Release(ctx context.Context, ds ...*messaging.Delivery) error {
-	_, err := m.client.Pipelined(ctx, func(p redis.Pipeliner) error {
+	defer m.released.Store(true)
+	ds, err := m.stillHeld(ctx, ds...)
+	if redis.HasErrorPrefix(err, "NOGROUP") {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	_, err = m.client.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for _, d := range ds {
 			r, count := d.Receipt.(receipt), uint64(max(d.Attempt-1, 0))
 			if owner := m.releaser(r.topic); owner != m.name {
@@ -190,45 +236,4 @@ func (m *member) releaser(topic string) string {
 		return m.name + ".release"
 	}
 	return m.name
-}
-
-// Bury implements messaging.Source.
-func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) error {
-	r := d.Receipt.(receipt)
-	if m.queues[r.topic] {
-		return m.nack(ctx, d, cause)
-	}
-	s := m.s
-	s.DeadLetter = m.deadLetterTopic(r.topic)
-	deadLetter := messaging.Letter(d, s, cause)
-	deadLetter.ID += "." + r.id // two entries of another program may have the same ID
-	if err := m.Publish(ctx, deadLetter); err != nil {
-		return err
-	}
-	if m.s.Rules.Batch <= 1 {
-		return m.Ack(ctx, d)
-	}
-	err := m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
-		p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, "SILENT", "IDS", 1, r.id) // releases the rest of the batch
-		p.XAck(ctx, r.topic, m.s.Group, r.id)
-	})
-	return m.Failure(err)
-}
-
-// nack makes the server create the dead letter. Most attempts were made in this process, so it first sets the delivery count on the
-// server. It does nothing if the message was redelivered to another member.
-func (m *member) nack(ctx context.Context, d *messaging.Delivery, cause error) error {
-	if lost, err := m.Renew(ctx, d); err != nil || len(lost) > 0 {
-		return err
-	}
-	r, mode := d.Receipt.(receipt), "FAIL" // FAIL suffices: the delivery count set below has reached the group's limit
-	if messaging.Classify(cause) == messaging.Hopeless {
-		mode = "FATAL"
-	}
-	err := m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
-		owner := m.releaser(r.topic)
-		p.Do(ctx, "XCLAIM", r.topic, m.s.Group, owner, 0, r.id, "RETRYCOUNT", d.Attempt, "JUSTID")
-		p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, owner, mode, "IDS", 1, r.id, "ERROR", cause.Error())
-	})
-	return m.Failure(err)
 }

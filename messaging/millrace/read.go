@@ -14,7 +14,7 @@ import (
 // This file sends the commands that read entries, and parses their replies. The typed commands of go-redis return the fields of an
 // entry as a map, which loses repeated ones.
 
-// replyWithin is the timeout of a blocking read, the same as for the typed commands of go-redis.
+// replyWithin is how long a blocking read may be silent, the same as for the typed commands of go-redis.
 const replyWithin = 11 * time.Second
 
 // reader sends blocking reads. go-redis applies its ordinary read timeout to an untyped command, even a blocking one.
@@ -81,7 +81,7 @@ func (r reader) read(ctx context.Context, command []any, block time.Duration, to
 }
 
 func (e *entry) delivery(topic string, f *filter.Filter) *messaging.Delivery {
-	return &messaging.Delivery{Message: e.message(topic), Receipt: receipt{topic, e.id}, Skipped: !e.passes(f)}
+	return &messaging.Delivery{Message: e.message(topic), Receipt: receipt{topic, e.id}, JobID: e.id, Skipped: !e.passes(f)}
 }
 
 var errReply = errors.New("unexpected reply to a command that reads entries")

@@ -13,9 +13,9 @@ var errTopicDeleted = errors.New("the sharded topic was deleted, and the next at
 
 // addSharded adds messages to a sharded topic in one pipeline. The messages of each key are a transaction: otherwise one could fail
 // while a later one succeeds, and the retry would reverse their order.
-func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Message, stored []bool) error {
+func (b *Broker) addSharded(ctx context.Context, client redis.UniversalClient, l layout, msgs []messaging.Message, stored []string) error {
 	topic := msgs[0].Topic
-	server, err := b.serverOf(ctx, topic)
+	server, err := serverOf(ctx, client, topic)
 	if err != nil {
 		return b.Failure(err)
 	}
@@ -43,8 +43,7 @@ func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Mess
 			ids = []any{replies[i].Val()}
 		}
 		for j := range min(len(ids), len(adds)) {
-			id, _ := ids[j].(string)
-			stored[adds[j].index] = id != ""
+			stored[adds[j].index], _ = ids[j].(string)
 		}
 	}
 	if err != nil {
@@ -63,14 +62,14 @@ func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Mess
 }
 
 // serverOf returns the client for the server of a topic. A client of several servers would send MULTI and EXEC to any of them.
-func (b *Broker) serverOf(ctx context.Context, topic string) (redis.Cmdable, error) {
-	switch c := b.client.(type) {
+func serverOf(ctx context.Context, client redis.UniversalClient, topic string) (redis.Cmdable, error) {
+	switch c := client.(type) {
 	case *redis.ClusterClient:
 		return c.MasterForKey(ctx, topic)
 	case *redis.Ring:
 		return c.GetShardClientForKey(topic)
 	}
-	return b.client, nil
+	return client, nil
 }
 
 // reloadSlots must follow a failure of a client from serverOf, which follows no redirection.

@@ -3,8 +3,12 @@ package millrace
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -16,6 +20,9 @@ import (
 // Subscribe implements messaging.Broker.
 func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
 	has, err := b.capabilities(ctx)
+	if _, rejected := errors.AsType[*tls.CertificateVerificationError](err); rejected {
+		return nil, messaging.Permanent(err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +37,10 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	if s.Group == "" {
 		return b.listen(ctx, has, s, reader)
 	}
-	m := &member{Broker: b, reader: reader, filter: wanted, s: s, has: has, name: "m-" + rand.Text()[:12], queues: map[string]bool{}}
+	if s.Logger == nil {
+		s.Logger = slog.New(slog.DiscardHandler)
+	}
+	m := &member{Broker: b, reader: reader, filter: wanted, s: s, has: has, name: "m-" + rand.Text()[:12]}
 	m.layouts, m.serial = map[string]layout{}, map[string]bool{}
 	m.reader.layoutOf = func(_ context.Context, topic string) (layout, error) { return m.layouts[topic], nil }
 	for _, topic := range s.Topics {
@@ -50,15 +60,17 @@ type member struct {
 	filter  *filter.Filter
 	has     *capabilities
 	name    string
-	queues  map[string]bool   // topics in which the group is a work queue
 	serial  map[string]bool   // topics in which the group has EXCLUSIVE without ORDERBY
 	layouts map[string]layout // as of the last join
 	swept   time.Time         // when sweep last claimed the messages of dead members
 	turn    int               // counts reads, to choose the next topic if each is read separately
-}
 
-// maxDeliveries is the largest number that DEADLETTER accepts.
-const maxDeliveries = 1_000_000
+	released         atomic.Bool // messages were released since the last sweep
+	jobDenied        time.Time   // when Receive last found that it cannot use XQ.JOB
+	recording        bool        // the server keeps the errors and outcomes of jobs
+	recordingChecked time.Time
+	resultWarned     time.Time
+}
 
 // join creates the group on a topic if it does not exist, and makes it a work queue if the server supports that.
 func (m *member) join(ctx context.Context, topic string) error {
@@ -75,25 +87,14 @@ func (m *member) join(ctx context.Context, topic string) error {
 		from = "$"
 	}
 	err = m.client.XGroupCreateMkStream(ctx, topic, m.s.Group, from).Err()
+	created := err == nil
 	if redis.HasErrorPrefix(err, "OOM") && m.client.XPending(ctx, topic, m.s.Group).Err() == nil {
 		err = nil // the group exists, and its workers free memory
 	}
 	if err != nil && !strings.HasPrefix(err.Error(), "BUSYGROUP") {
 		return m.Failure(err)
 	}
-	if !m.has.queues {
-		return nil
-	}
-	args := []any{"XQ.SET", topic, "GROUP", m.s.Group, "ACKWAIT", max(m.s.Lease.Milliseconds(), 100)}
-	if deadTopic := m.deadLetterTopic(topic); deadTopic != topic && sameSlot(topic, deadTopic) {
-		attempts := m.s.Attempts
-		if attempts <= 0 || attempts > maxDeliveries { // the server must still create dead letters for permanent errors, and redrive them
-			attempts = maxDeliveries
-		}
-		args = append(args, "DEADLETTER", attempts, deadTopic)
-		m.queues[topic] = true
-	}
-	return m.Failure(m.client.Do(ctx, m.appendRules(args, l)...).Err())
+	return m.configureGroup(ctx, topic, l, created)
 }
 
 // deadLetterTopic returns the dead-letter topic for a topic. By default it is in the same hash slot as the topic, so that the server

@@ -19,10 +19,14 @@ const recheckAfter = time.Second
 // it runs none of them if the user lacks the permission for MULTI. If the server rejects a command,
 // it returns that command's error, because the reply of EXEC does not give the reason.
 func (b *Broker) Transaction(ctx context.Context, key string, commands func(p redis.Pipeliner)) error {
+	return b.transaction(ctx, b.client, key, commands)
+}
+
+func (b *Broker) transaction(ctx context.Context, client redis.Cmdable, key string, commands func(p redis.Pipeliner)) error {
 	if err := b.checkTransactions(ctx, key); err != nil {
 		return err
 	}
-	sent, err := b.client.TxPipelined(ctx, func(p redis.Pipeliner) error {
+	sent, err := client.TxPipelined(ctx, func(p redis.Pipeliner) error {
 		commands(p)
 		return nil
 	})
@@ -43,7 +47,7 @@ func (b *Broker) checkTransactions(ctx context.Context, key string) error {
 	if time.Since(checked) < recheckAfter {
 		return nil
 	}
-	server, err := b.serverOf(ctx, key)
+	server, err := serverOf(ctx, b.client, key)
 	if err != nil {
 		return err
 	}

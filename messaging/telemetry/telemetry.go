@@ -1,7 +1,9 @@
 package telemetry
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"time"
 
@@ -19,6 +21,9 @@ import (
 type Telemetry struct {
 	Tracer trace.TracerProvider // default is the global provider
 	Meter  metric.MeterProvider // default is the global provider
+	// ContinueTrace makes a handler's span a child of the publish span, as in the Node.js and Python
+	// packages. Otherwise the span only links to it.
+	ContinueTrace bool
 }
 
 const scope = "github.com/millrace-io/millrace/messaging"
@@ -67,6 +72,11 @@ type broker struct {
 
 // Publish implements messaging.Broker.
 func (b *broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
+	return b.send(ctx, msgs, b.Broker.Publish)
+}
+
+// send calls publish in a span, with copies of the messages that carry the span's context.
+func (b *broker) send(ctx context.Context, msgs []messaging.Message, publish func(context.Context, ...messaging.Message) error) error {
 	began := time.Now()
 	about := []attribute.KeyValue{topicIs(msgs[0].Topic), publishes}
 	ctx, span := b.tracer.Start(ctx, "send "+msgs[0].Topic, trace.WithSpanKind(trace.SpanKindProducer),
@@ -82,7 +92,7 @@ func (b *broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 		m.Headers = headers
 		sent[i] = m
 	}
-	err := b.Broker.Publish(ctx, sent...)
+	err := publish(ctx, sent...)
 	if err != nil {
 		about = append(about, attribute.String("error.type", fmt.Sprintf("%T", err)))
 		span.SetStatus(codes.Error, err.Error())
@@ -106,7 +116,10 @@ func (t Telemetry) Process() messaging.Middleware {
 		return func(ctx context.Context, m messaging.Message) error {
 			began := time.Now()
 			about := []attribute.KeyValue{topicIs(m.Topic), processes}
-			from := trace.SpanContextFromContext(w3c.Extract(ctx, propagation.MapCarrier(m.Headers)))
+			from := trace.SpanContextFromContext(w3c.Extract(ctx, carrierOf(&m)))
+			if t.ContinueTrace && from.IsValid() {
+				ctx = trace.ContextWithRemoteSpanContext(ctx, from)
+			}
 			ctx, span := tracer.Start(ctx, "process "+m.Topic, trace.WithSpanKind(trace.SpanKindConsumer), trace.WithLinks(trace.Link{SpanContext: from}),
 				trace.WithAttributes(append(about, attribute.String("messaging.message.id", m.ID), attribute.Int("messaging.message.attempt", m.Attempt))...))
 			defer span.End()
@@ -120,4 +133,15 @@ func (t Telemetry) Process() messaging.Middleware {
 			return err
 		}
 	}
+}
+
+// carrierOf returns the trace context of a message. The fields of a plain stream entry, such as a job
+// from Node.js or Python, are in its value.
+func carrierOf(m *messaging.Message) propagation.MapCarrier {
+	if len(m.Headers) > 0 || m.Origin == "" || !bytes.Contains(m.Value, []byte(`"traceparent"`)) {
+		return m.Headers
+	}
+	var fields struct{ Traceparent, Tracestate string }
+	_ = json.Unmarshal(m.Value, &fields) // any other value has no trace context
+	return propagation.MapCarrier{"traceparent": fields.Traceparent, "tracestate": fields.Tracestate}
 }

@@ -1,0 +1,155 @@
+package messaging
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"runtime/debug"
+	"sync"
+	"time"
+)
+
+const (
+	timeoutGrace = 5 * time.Second // how long a handler may outlast Consumer.Timeout
+	maxStuck     = time.Minute     // how long stuck handlers may occupy all slots
+	maxProgress  = 1 << 10
+)
+
+// attempt is one call of a handler. It is a value of the handler's context.
+type attempt struct {
+	session *session
+	flight  *flight
+
+	mu     sync.Mutex // covers the fields below
+	ended  bool       // the session has been sent the outcome
+	result []byte
+}
+
+type attemptKey struct{}
+
+func withoutAttempt(ctx context.Context) context.Context {
+	return context.WithValue(ctx, attemptKey{}, nil)
+}
+
+// JobID returns the ID by which Queue finds the message of a handler's context, or "" if it has none.
+func JobID(ctx context.Context) string {
+	if a, is := ctx.Value(attemptKey{}).(*attempt); is {
+		return a.flight.JobID
+	}
+	return ""
+}
+
+// SetResult sets the result that Queue.Result returns if the handler of this context succeeds. It
+// needs Consumer.History. A result that cannot be stored, such as one above 64 KiB, is logged and
+// dropped; the message is still acknowledged. Outside a handler, SetResult does nothing.
+func SetResult(ctx context.Context, result []byte) {
+	if a, is := ctx.Value(attemptKey{}).(*attempt); is {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.result = append([]byte{}, result...)
+	}
+}
+
+// SetProgress sets Job.Progress for the message of a handler's context. It never blocks: the latest
+// text is sent in the background. It fails only for a text above 1 KiB. Outside a handler, or
+// without a JobSource, it does nothing.
+func SetProgress(ctx context.Context, text string) error {
+	if len(text) > maxProgress {
+		return fmt.Errorf("the progress has %d bytes; the limit is %d", len(text), maxProgress)
+	}
+	a, is := ctx.Value(attemptKey{}).(*attempt)
+	if !is || a.session.jobs == nil {
+		return nil
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.ended {
+		a.session.reports.progress(a.flight, text)
+	}
+	return nil
+}
+
+// launch calls the handler of a message in a new goroutine.
+func (s *session) launch(f *flight) {
+	m := f.Message
+	if m.Headers[headerRedrive] != "" { // strip the header: a handler may republish the message, and other groups would then skip it
+		m.Headers = maps.Clone(m.Headers)
+		delete(m.Headers, headerRedrive)
+	}
+	ctx, cancel := context.WithCancelCause(s.base)
+	f.cancel = cancel
+	go func() {
+		defer cancel(nil)
+		a := &attempt{session: s, flight: f}
+		a.run(context.WithValue(ctx, attemptKey{}, a), m)
+	}()
+}
+
+var errGoexit = errors.New("the handler called runtime.Goexit")
+
+// run calls the handler. A panic becomes an error with the stack.
+func (a *attempt) run(ctx context.Context, m Message) {
+	err := errGoexit
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
+		}
+		a.end(result{err: err})
+	}()
+	if a.session.Timeout > 0 {
+		err = a.handleWithin(ctx, m, a.session.Timeout)
+	} else {
+		err = a.session.Handler(ctx, m)
+	}
+}
+
+func (a *attempt) handleWithin(ctx context.Context, m Message, timeout time.Duration) error {
+	cause := fmt.Errorf("%w after %v", ErrTimeout, timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, cause)
+	defer cancel()
+	limit := max(timeout, timeout+timeoutGrace) // the sum can overflow
+	watchdog := time.AfterFunc(limit, func() { a.end(result{err: cause, stuck: true}) })
+	defer watchdog.Stop()
+	err := a.session.Handler(ctx, m)
+	if err != nil && context.Cause(ctx) == cause && !errors.Is(err, cause) {
+		return fmt.Errorf("%w: %w", cause, err)
+	}
+	return err
+}
+
+// end sends the first outcome to the session. A later return of the handler only frees its slot.
+func (a *attempt) end(r result) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch {
+	case !a.ended:
+		a.ended = true
+		r.flight, r.value = a.flight, a.result
+		a.session.results <- r
+	case !r.stuck:
+		a.session.results <- result{}
+	}
+}
+
+// stuckHandlers are those that still run, although their attempts have timed out.
+type stuckHandlers struct {
+	count int
+	since time.Time // when the latest became stuck
+}
+
+// collect handles what attempt.end has sent.
+func (s *session) collect(r result) {
+	f := r.flight
+	switch {
+	case f == nil:
+		s.stuck.count--
+		return
+	case r.stuck:
+		s.stuck = stuckHandlers{s.stuck.count + 1, time.Now()}
+		s.Logger.Warn("handler ignores its timeout, and keeps its slot", "topic", f.Topic, "id", f.ID)
+	case r.err == nil:
+		f.Result = r.value
+	}
+	s.finish(f, r.err)
+}

@@ -1,0 +1,49 @@
+package messaging
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/millrace-io/millrace/internal/clip"
+)
+
+// describedError is a handler's error, with the text for logs, job status and dead letters.
+type describedError struct {
+	text string
+	err  error
+}
+
+func (e *describedError) Error() string { return e.text }
+func (e *describedError) Unwrap() error { return e.err }
+
+// describe gives err a text of at most maxCause bytes, which includes its root causes even if
+// err omits them, or is too long.
+func describe(err error) error {
+	const maxRoot = 256
+	text := fmt.Sprint(err) // unlike err.Error, this accepts a nil pointer
+	kept := clip.Text(text, maxCause/2)
+	var causes string
+	for _, root := range rootCauses(err) {
+		cause := clip.Text(fmt.Sprint(root), maxRoot)
+		if !strings.Contains(kept, cause) && len(causes) < maxCause/4 {
+			causes += "\ncaused by: " + cause
+		}
+	}
+	return &describedError{strings.Clone(clip.Text(text, maxCause-len(causes))) + causes, err}
+}
+
+// rootCauses returns the errors in the tree of err that wrap no other.
+func rootCauses(err error) (roots []error) {
+	switch e := err.(type) {
+	case interface{ Unwrap() error }:
+		roots = rootCauses(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, inner := range e.Unwrap() {
+			roots = append(roots, rootCauses(inner)...)
+		}
+	}
+	if roots == nil && err != nil {
+		return []error{err}
+	}
+	return roots
+}

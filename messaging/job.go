@@ -1,0 +1,72 @@
+package messaging
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// JobBroker is a Broker that supports Queue. Each method makes a single attempt.
+type JobBroker interface {
+	// AddJob is like Publish, and returns the ID of the job.
+	AddJob(ctx context.Context, m Message) (id string, err error)
+	Job(ctx context.Context, topic, group, id string) (Job, error)
+	// AwaitJob is like Job, but may wait for the job to finish. A missing group is a transient error.
+	AwaitJob(ctx context.Context, topic, group, id string) (Job, error)
+	AbortJob(ctx context.Context, topic, group, id string) (aborted bool, err error)
+	CountJobs(ctx context.Context, topic, group string) (Counts, error)
+}
+
+// JobState is the state of a job in the server. A message that a Consumer has prefetched, or will
+// retry, is JobRunning.
+type JobState string
+
+// The states of a job.
+const (
+	JobScheduled JobState = "scheduled"
+	JobWaiting   JobState = "waiting"
+	JobRunning   JobState = "running"
+	JobRetrying  JobState = "retrying"
+	JobParked    JobState = "parked"
+	JobDone      JobState = "done"
+	JobDead      JobState = "dead"
+	JobCancelled JobState = "cancelled"
+	JobUnknown   JobState = "unknown"
+)
+
+// Job is the status of a job. A field that does not apply has its zero value.
+type Job struct {
+	ID            string
+	State         JobState
+	Attempts      int // deliveries; the retries within a Consumer are added if the job becomes a dead letter
+	Consumer      string
+	Due, Finished time.Time
+	Error         string // of the last failed attempt
+	Progress      string
+	Result        []byte
+	DeadID        string // the entry ID of the dead letter
+	RedrivenAs    string // the ID of the new job, if a redrive could not keep the ID
+}
+
+// Counts are the numbers of a group's jobs by state.
+type Counts struct {
+	Scheduled                 int64
+	Waiting                   int64 // includes retries that are due
+	Running, Retrying, Parked int64
+	Done, Dead                int64 // totals since the group was created
+}
+
+// JobError is returned by Queue.Result for a job that will have no result.
+type JobError struct{ Job Job }
+
+// Error returns the job's state and its last error.
+func (e *JobError) Error() string {
+	text := fmt.Sprintf("the job is %s", e.Job.State)
+	switch {
+	case e.Job.State == JobUnknown:
+		return text + ": it does not exist, or has finished and is not in the group's history (Consumer.History)"
+	case e.Job.Error != "":
+		return text + ": " + e.Job.Error
+	}
+	return text
+}

@@ -1,0 +1,67 @@
+package millrace
+
+import (
+	"context"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/messaging"
+)
+
+// serverBuries reports whether the server can move the messages of a topic to the dead-letter topic.
+func (m *member) serverBuries(topic string) bool {
+	dead := m.deadLetterTopic(topic)
+	return m.has.queues && dead != topic && sameSlot(topic, dead)
+}
+
+// Bury implements messaging.Source. On Millrace it adds no dead letter if the message was cancelled,
+// or redelivered to another member.
+func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) error {
+	if held, err := m.stillHeld(ctx, d); err != nil || len(held) == 0 {
+		return err
+	}
+	switch {
+	case !m.serverBuries(d.Receipt.(receipt).topic):
+		return m.publishDeadLetter(ctx, d, cause)
+	case messaging.Classify(cause) == messaging.Hopeless:
+		return m.nack(ctx, d, "FATAL", cause)
+	}
+	return m.nack(ctx, d, "FAIL", cause) // the delivery count has reached the group's limit
+}
+
+func (m *member) publishDeadLetter(ctx context.Context, d *messaging.Delivery, cause error) error {
+	r, s := d.Receipt.(receipt), m.s
+	if err := m.checkRecording(ctx, r.topic); err != nil {
+		return err
+	}
+	s.DeadLetter = m.deadLetterTopic(r.topic)
+	deadLetter := messaging.Letter(d, s, cause)
+	deadLetter.ID += "." + r.id // two entries of another program may have the same ID
+	deadID, err := m.AddJob(ctx, deadLetter)
+	switch {
+	case err != nil:
+		return err
+	case m.recording: // an acknowledgment would record the job as done
+		return m.nack(ctx, d, "FATAL", cause, "DEADID", deadID)
+	case m.s.Rules.Batch <= 1:
+		return m.Ack(ctx, d)
+	}
+	err = m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
+		p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, "SILENT", "IDS", 1, r.id) // releases the rest of the batch
+		p.XAck(ctx, r.topic, m.s.Group, r.id)
+	})
+	return m.Failure(err)
+}
+
+// nack reports the last failure of a message. Most attempts were made in this process, so it first
+// sets the delivery count on the server.
+func (m *member) nack(ctx context.Context, d *messaging.Delivery, mode string, cause error, options ...any) error {
+	r := d.Receipt.(receipt)
+	owner := m.releaser(r.topic)
+	nack := []any{"XQ.NACK", r.topic, m.s.Group, owner, mode, "IDS", 1, r.id, "ERROR", cause.Error()}
+	err := m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
+		p.Do(ctx, "XCLAIM", r.topic, m.s.Group, owner, 0, r.id, "RETRYCOUNT", d.Attempt, "JUSTID")
+		p.Do(ctx, append(nack, options...)...)
+	})
+	return m.Failure(err)
+}

@@ -1,0 +1,138 @@
+package millrace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/messaging"
+)
+
+var errNoQueues = errors.New("the server has no work queues")
+
+func needsJobs(feature string, cause error) error {
+	return messaging.Permanent(fmt.Errorf("%w: %s needs Millrace 0.6 on every node: %w", errors.ErrUnsupported, feature, cause))
+}
+
+// isTooOld reports whether the server lacks a command or an option, or its feature level does.
+func isTooOld(err error) bool {
+	return errcode.Is(err, errcode.UnknownCommand, errcode.Syntax) || errcode.IsBelowLevel(err)
+}
+
+// jobFailure is Failure for a command that needs Millrace 0.6.
+func (b *Broker) jobFailure(feature string, err error) error {
+	if isTooOld(err) {
+		return needsJobs(feature, err)
+	}
+	return b.Failure(err)
+}
+
+// awaitsWorker reports whether a group is missing, or is not a work queue yet.
+func awaitsWorker(err error) bool {
+	return errcode.Is(err, errcode.NoGroup) || redis.HasErrorPrefix(err, "the group is not a work queue")
+}
+
+// isEntryID reports whether id can be an entry ID. It can still be a name, such as "2030-12".
+func isEntryID(id string) bool {
+	ms, sequence, _ := strings.Cut(id, "-")
+	_, badTime := strconv.ParseUint(ms, 10, 64)
+	_, badSequence := strconv.ParseUint(sequence, 10, 64)
+	return badTime == nil && badSequence == nil
+}
+
+// AddJob implements messaging.JobBroker. The ID of a job is that of its entry.
+func (b *Broker) AddJob(ctx context.Context, m messaging.Message) (id string, err error) {
+	ids := make([]string, 1)
+	err = b.publish(ctx, []messaging.Message{m}, ids)
+	return ids[0], err
+}
+
+// Job implements messaging.JobBroker.
+func (b *Broker) Job(ctx context.Context, topic, group, id string) (messaging.Job, error) {
+	job, err := b.findJob(ctx, topic, group, id)
+	return job, b.jobFailure("Queue.Job", err)
+}
+
+// findJob looks up a job by its entry ID, with the given options, or else by its name.
+func (b *Broker) findJob(ctx context.Context, topic, group, id string, options ...any) (messaging.Job, error) {
+	if isEntryID(id) {
+		job, err := jobOf(b.client.Do(ctx, append([]any{"XQ.JOB", topic, group, id}, options...)...))
+		if job.State != messaging.JobUnknown {
+			return job, err
+		}
+	}
+	job, err := jobOf(b.client.Do(ctx, "XQ.JOB", topic, group, "NAME", id))
+	if job.State == messaging.JobUnknown {
+		job.ID = id
+	}
+	return job, err
+}
+
+func jobOf(reply *redis.Cmd) (messaging.Job, error) {
+	f := fieldsOf(reply.Val())
+	job := messaging.Job{
+		ID: f.text("id"), State: messaging.JobState(f.text("state")), Attempts: int(f.number("attempts")),
+		Consumer: f.text("consumer"), Due: f.time("due"), Finished: f.time("finished"),
+		Error: f.text("error"), Progress: f.text("progress"), DeadID: f.text("dead-id"), RedrivenAs: f.text("redriven-as"),
+	}
+	if result, has := f["result"].(string); has {
+		job.Result = []byte(result)
+	}
+	return job, reply.Err()
+}
+
+// AbortJob implements messaging.JobBroker.
+func (b *Broker) AbortJob(ctx context.Context, topic, group, id string) (aborted bool, err error) {
+	if isEntryID(id) {
+		aborted, err = b.abortEntry(ctx, topic, id)
+	}
+	if err == nil && !aborted {
+		aborted, err = b.abortNamed(ctx, topic, group, id)
+	}
+	return aborted, b.jobFailure("Queue.Abort", err)
+}
+
+func (b *Broker) abortEntry(ctx context.Context, topic, id string) (bool, error) {
+	aborted, err := b.client.Do(ctx, "XQ.ABORT", topic, id).BoolSlice()
+	return len(aborted) == 1 && aborted[0], err
+}
+
+// abortNamed removes a schedule, or else aborts the job that it has added.
+func (b *Broker) abortNamed(ctx context.Context, topic, group, name string) (bool, error) {
+	removed, err := b.client.Do(ctx, "XQ.CANCEL", topic, name).Bool()
+	if err != nil || removed {
+		return removed, err
+	}
+	job, err := jobOf(b.client.Do(ctx, "XQ.JOB", topic, group, "NAME", name))
+	switch {
+	case awaitsWorker(err):
+		return false, nil
+	case job.ID == "":
+		return false, err
+	}
+	return b.abortEntry(ctx, topic, job.ID)
+}
+
+// CountJobs implements messaging.JobBroker. Until the group exists, all entries count as waiting.
+func (b *Broker) CountJobs(ctx context.Context, topic, group string) (messaging.Counts, error) {
+	reply, err := b.client.Do(ctx, "XQ.INFO", topic).Result()
+	if err != nil && !errcode.Is(err, errcode.NoSuchKey) {
+		return messaging.Counts{}, b.jobFailure("Queue.Counts", err)
+	}
+	stream := fieldsOf(reply)
+	g := stream.group(group)
+	c := messaging.Counts{
+		Scheduled: stream.number("scheduled"), Waiting: stream.number("length"),
+		Running: g.number("in-flight"), Retrying: g.number("held"), Parked: g.number("parked"),
+		Done: g.number("acked"), Dead: g.number("dead"),
+	}
+	if g != nil {
+		c.Waiting = g.number("lag") + g.number("pending") - c.Running - c.Retrying - c.Parked
+	}
+	return c, nil
+}

@@ -1,0 +1,97 @@
+package millrace_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
+	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/millrace"
+)
+
+// openFake returns a broker whose server passes XADD and XREAD to reply, with the connection's number.
+func openFake(t *testing.T, reply func(w io.Writer, conn int)) *millrace.Broker {
+	serve := func(conn net.Conn, n int) {
+		defer conn.Close()
+		for in := resptest.NewConn(conn); ; {
+			command, err := in.Receive()
+			if err != nil {
+				return
+			}
+			switch command.([]any)[0] {
+			case "xadd", "xread":
+				reply(conn, n)
+			case "info":
+				fmt.Fprint(conn, "+\r\n")
+			case "xrevrange":
+				fmt.Fprint(conn, "*0\r\n")
+			default:
+				fmt.Fprint(conn, "-ERR unknown command\r\n")
+			}
+		}
+	}
+	dials := 0
+	b := millrace.New(redis.NewClient(&redis.Options{
+		Addr: "127.0.0.1:0", MaxRetries: -1, Protocol: 2,
+		Dialer: func(context.Context, string, string) (net.Conn, error) {
+			client, server := net.Pipe()
+			dials++
+			go serve(server, dials)
+			return client, nil
+		},
+	}))
+	t.Cleanup(func() { b.Close() })
+	return b
+}
+
+func TestReadTimeoutMeasuresSilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rest := strings.Split("*1\r\n*2\r\n+jobs\r\n*1\r\n*2\r\n+1-1\r\n*0\r\n", "")
+		b := openFake(t, func(w io.Writer, _ int) {
+			for ; len(rest) > 0; rest = rest[1:] {
+				time.Sleep(time.Second)
+				fmt.Fprint(w, rest[0])
+			}
+		})
+		source, err := b.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"jobs"}})
+		must.OK(t, err)
+		if ds, err := source.Receive(t.Context(), 1); len(ds) != 1 {
+			t.Errorf("a slow reply: %v", err)
+		}
+		if _, err := source.Receive(t.Context(), 1); err == nil {
+			t.Error("no error without a reply")
+		}
+	})
+}
+
+func TestLargePublishCrossesASlowLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := openFake(t, func(w io.Writer, _ int) {
+			time.Sleep(10 * time.Second)
+			fmt.Fprint(w, "+1-1\r\n")
+		})
+		must.OK(t, (&messaging.Producer{Broker: b}).Publish(t.Context(), messaging.Message{Topic: "jobs", Value: make([]byte, 1<<20)}))
+	})
+}
+
+func TestNodeWithoutAQuorumIsLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := openFake(t, func(w io.Writer, conn int) {
+			if conn == 1 {
+				fmt.Fprint(w, "-CLUSTERDOWN no quorum\r\n")
+				return
+			}
+			fmt.Fprint(w, "+1-1\r\n")
+		})
+		must.OK(t, (&messaging.Producer{Broker: b}).Publish(t.Context(), messaging.Message{Topic: "jobs"}))
+	})
+}

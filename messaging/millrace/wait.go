@@ -1,0 +1,76 @@
+package millrace
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/messaging"
+)
+
+// waitSlots limits the connections that waits for jobs take from the pool. A few waits block in the
+// server, and the others take turns to poll. The channels are semaphores, and are never closed.
+type waitSlots struct {
+	blocking, polling chan struct{}
+	block             time.Duration
+}
+
+func newWaitSlots(c redis.UniversalClient) waitSlots {
+	var pool int
+	var timeout time.Duration
+	switch c := c.(type) {
+	case *redis.Client:
+		pool, timeout = c.Options().PoolSize, c.Options().ReadTimeout
+	case *redis.ClusterClient:
+		pool, timeout = c.Options().PoolSize, c.Options().ReadTimeout
+	}
+	w := waitSlots{make(chan struct{}, pool/4), make(chan struct{}, max(pool/4, 1)), time.Second}
+	if timeout > 0 {
+		w.block = min(w.block, timeout/2)
+	}
+	return w
+}
+
+// acquire returns the semaphore in which it has taken a slot, and the options for XQ.JOB.
+func (w waitSlots) acquire(ctx context.Context) (slot chan struct{}, options []any, err error) {
+	select {
+	case w.blocking <- struct{}{}:
+		return w.blocking, []any{"BLOCK", millis(w.block)}, nil
+	default:
+	}
+	select {
+	case w.polling <- struct{}{}:
+		return w.polling, nil, nil
+	case <-ctx.Done():
+		return nil, nil, context.Cause(ctx)
+	}
+}
+
+// AwaitJob implements messaging.JobBroker. It waits up to a second.
+func (b *Broker) AwaitJob(ctx context.Context, topic, group, id string) (messaging.Job, error) {
+	slot, options, err := b.waits.acquire(ctx)
+	if err != nil {
+		return messaging.Job{}, err
+	}
+	var job messaging.Job
+	done := make(chan struct{})
+	go func() { // go-redis does not interrupt a command when its context is cancelled
+		defer close(done)
+		job, err = b.findJob(context.WithoutCancel(ctx), topic, group, id, options...)
+		<-slot
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+		return messaging.Job{}, context.Cause(ctx)
+	}
+	switch {
+	case awaitsWorker(err):
+		return job, err
+	case errors.Is(err, redis.ErrClosed):
+		return job, messaging.Permanent(err)
+	}
+	return job, b.jobFailure("Queue.Result", err)
+}

@@ -1,0 +1,131 @@
+package messaging
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// Queue adds jobs, and follows or cancels them. A job is a message as one group processes it. Its id
+// is the value that Add returns, or the name of a schedule. Finished jobs are known only if the group
+// has a History.
+//
+// The methods are safe for concurrent use, and retry through outages. Unless the Broker is a
+// JobBroker, they return errors.ErrUnsupported.
+type Queue struct {
+	Broker  Broker
+	Topic   string
+	Group   string
+	Timeout time.Duration // used if ctx has no deadline, except by Result; default 30 s
+}
+
+// Add publishes m to the queue's topic as Producer.Publish does, and returns the ID of the job. To be
+// able to repeat the call after ErrUnconfirmed, set m.ID.
+func (q *Queue) Add(ctx context.Context, m Message) (id string, err error) {
+	m.Topic = q.Topic
+	if m.ID == "" {
+		m.ID = rand.Text()
+	}
+	if m.Time.IsZero() {
+		m.Time = time.Now()
+	}
+	err = q.try(ctx, func(ctx context.Context, b JobBroker) (err error) {
+		id, err = b.AddJob(ctx, m)
+		return err
+	})
+	if err != nil && Classify(err) != Hopeless {
+		return "", fmt.Errorf("%w: %w", ErrUnconfirmed, err)
+	}
+	return id, err
+}
+
+// Job returns the status of a job.
+func (q *Queue) Job(ctx context.Context, id string) (job Job, err error) {
+	err = q.try(ctx, func(ctx context.Context, b JobBroker) (err error) {
+		job, err = b.Job(ctx, q.Topic, q.Group, id)
+		return err
+	})
+	return job, err
+}
+
+// Result blocks until a job is done or ctx is done, and returns what the handler has passed to
+// SetResult, or nil. It follows a job that was redriven. If the job is dead, parked, cancelled or
+// unknown, the error is a *JobError.
+func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
+	b, err := q.broker()
+	if err != nil {
+		return nil, err
+	}
+	for try := 1; ; try++ {
+		next := time.After(Retry{Min: firstPause, Max: time.Second}.backoff(try))
+		job, err := b.AwaitJob(ctx, q.Topic, q.Group, id)
+		switch {
+		case Classify(err) == Hopeless:
+			return nil, err
+		case err != nil, job.State == JobScheduled:
+		case job.State == JobDone:
+			return job.Result, nil
+		case job.RedrivenAs != "":
+			id = job.RedrivenAs
+		case job.State == JobWaiting, job.State == JobRunning, job.State == JobRetrying:
+			id = job.ID // the name of a recurring schedule would move on to its next job
+		default:
+			return nil, &JobError{Job: job}
+		}
+		select {
+		case <-next:
+		case <-ctx.Done():
+			if !errors.Is(err, context.Cause(ctx)) {
+				err = errors.Join(context.Cause(ctx), err)
+			}
+			return nil, fmt.Errorf("wait for job %s: %w", id, err)
+		}
+	}
+}
+
+// Abort cancels a scheduled, waiting or running job for all groups, and reports whether it did. The
+// job may have run, in whole or in part. Its handler's context is cancelled with ErrCancelled at the
+// next lease renewal.
+func (q *Queue) Abort(ctx context.Context, id string) (aborted bool, err error) {
+	tries := 0
+	err = q.try(ctx, func(ctx context.Context, b JobBroker) (err error) {
+		tries++
+		aborted, err = b.AbortJob(ctx, q.Topic, q.Group, id)
+		if err == nil && !aborted && tries > 1 { // an earlier try may have lost only its reply
+			job, _ := b.Job(ctx, q.Topic, q.Group, id)
+			aborted = job.State == JobCancelled
+		}
+		return err
+	})
+	return aborted, err
+}
+
+// Counts returns the number of jobs in each state.
+func (q *Queue) Counts(ctx context.Context) (counts Counts, err error) {
+	err = q.try(ctx, func(ctx context.Context, b JobBroker) (err error) {
+		counts, err = b.CountJobs(ctx, q.Topic, q.Group)
+		return err
+	})
+	return counts, err
+}
+
+func (q *Queue) broker() (JobBroker, error) {
+	b, is := q.Broker.(JobBroker)
+	switch {
+	case !is:
+		return nil, Permanent(fmt.Errorf("%w: %T keeps no job status", errors.ErrUnsupported, q.Broker))
+	case q.Topic == "" || q.Group == "":
+		return nil, Permanent(errors.New("the queue needs a Topic and a Group"))
+	}
+	return b, nil
+}
+
+func (q *Queue) try(ctx context.Context, call func(context.Context, JobBroker) error) error {
+	b, err := q.broker()
+	if err != nil {
+		return err
+	}
+	return Try(ctx, q.Timeout, func(ctx context.Context) error { return call(ctx, b) })
+}
