@@ -151,7 +151,7 @@ func pythonDriver(t *testing.T) []string {
 // pythonWithSources returns the command for an interpreter that imports the package from the checkout.
 func pythonWithSources(t *testing.T) []string {
 	suite.Heavy(t, suite.Gate, "needs Python; millrace consume runs the same scenarios")
-	track(t, pythonPackage+"/src/millrace/*.py", pythonPackage+"/tests/*.py", errorsPage)
+	track(t, pythonPackage+"/src/millrace/*.py", pythonPackage+"/tests/*.py", pythonPackage+"/README.md", errorsPage)
 	python, err := findPython()
 	if err != nil {
 		suite.Missing(t, "%v", err)

@@ -1,4 +1,4 @@
-"""Cases that the shared scenarios cannot express. The variable MILLRACE names the server's binary."""
+"""Cases that the shared scenarios cannot express."""
 
 import asyncio
 import contextlib
@@ -9,50 +9,15 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 from pathlib import Path
 from unittest import mock
 
 import redis
+from fixtures import certificate, db, key, port, tls_port, url, wait_for
 
 import millrace
 from millrace import _group, _leases
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
-
-
-def setUpModule():
-    global port, tls_port, certificate, key, url, db
-    port, tls_port = free_port(), free_port()
-    url = f"redis://127.0.0.1:{port}"
-    directory = tempfile.TemporaryDirectory()
-    unittest.addModuleCleanup(directory.cleanup)
-    addresses = ["--addr", f"127.0.0.1:{port}", "--http-addr", f"127.0.0.1:{free_port()}"]
-    certificate, key = f"{directory.name}/cert.pem", f"{directory.name}/key.pem"
-    request = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1"
-    subprocess.run([*request.split(), "-out", certificate, "-keyout", key], check=True, capture_output=True)
-    tls = ["--tls-cert-file", certificate, "--tls-key-file", key, "--tls-ca-cert-file", certificate]
-    addresses += ["--tls-addr", f"127.0.0.1:{tls_port}"]
-    command = [os.environ["MILLRACE"], "serve", "--dir", f"{directory.name}/data", *addresses, *tls]
-    server = subprocess.Popen(command, stderr=subprocess.DEVNULL)
-    unittest.addModuleCleanup(server.wait)
-    unittest.addModuleCleanup(server.kill)
-    db = redis.Redis.from_url(url)
-    wait_for(lambda: db.xlen("none") == 0)
-
-
-def wait_for(condition):
-    deadline = time.monotonic() + 60
-    while time.monotonic() < deadline:
-        with contextlib.suppress(redis.ConnectionError):
-            if condition():
-                return
-        time.sleep(0.01)
-    raise TimeoutError("the condition never held")
 
 
 @contextlib.contextmanager
@@ -166,6 +131,9 @@ class AddTest(unittest.TestCase):
             ({"n": 1}, {"cron": "@daily"}),
             ({"n": 1}, {"cron": "@daily", "id": "a", "delay": 1}),
             ({"n": 1}, {"time_zone": "UTC"}),
+            ({"n": 1}, {"every": 60}),
+            ({"n": 1}, {"every": 0.5, "id": "a"}),
+            ({"n": 1}, {"timeout": 0}),
         ]:
             with self.subTest(fields=fields, options=options), self.assertRaises(ValueError):
                 queue.add(fields, **options)
@@ -232,6 +200,13 @@ class WorkerTest(unittest.IsolatedAsyncioTestCase):
             ("order_by", ""),
             ("batch", 1.5),
             ("exclusive", "no"),
+            ("timeout", 0),
+            ("timeout", -1),
+            ("history", True),
+            ("rate", 5),
+            ("per_shard", "no"),
+            ("retention", {"max_len": 1}),
+            ("telemetry", "yes"),
             ("sentinel", [("127.0.0.1", port)]),
         ]:
             with self.subTest(option), self.assertRaisesRegex(ValueError, f"{option}.* must be"):

@@ -2,6 +2,7 @@
 
 import contextlib
 import logging
+import re
 import sys
 import traceback
 
@@ -13,6 +14,8 @@ MAX_SUMMARY_BYTES = 1000
 MAX_CAUSES = 16
 MAX_CAUSES_BYTES = 2000
 MAX_FRAMES = 40
+
+_MESSAGE = re.compile(r"[\w.<>]+(: |$)")
 
 log = logging.getLogger("millrace")
 
@@ -51,6 +54,8 @@ def summarize(error: BaseException) -> str:
         text = "".join(traceback.format_exception_only(error)).strip()
     except Exception:
         return type(error).__name__
+    if type(error).__name__.endswith("RemoteTraceback"):  # a process pool sends the causes as one text, with stacks
+        text = "\n".join(line for line in text.splitlines() if _MESSAGE.match(line))
     return _head(text, MAX_SUMMARY_BYTES)
 
 

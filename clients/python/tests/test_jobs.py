@@ -1,0 +1,175 @@
+"""Results, progress, cancellation, settings and bulk adds."""
+
+import asyncio
+import re
+
+import redis
+from fixtures import Case, db, until, url
+
+import millrace
+from millrace._resp import pairs
+from millrace._status import WAIT_CONNECTIONS
+
+
+class ResultTest(Case):
+    async def test_unfit_results_are_dropped_and_the_others_kept(self):
+        async def handle(job):
+            return values[int(job.fields["n"])]
+
+        values = [object(), "x" * 70_000, "x" * 20_000, None, "", 0, {"a": "é"}]
+        ids = [await self.queue.add({"n": n}) for n in range(len(values))]
+        self.work(handle, history=600, history_bytes=10_000, concurrency=10)
+        self.assertEqual([await self.result(id) for id in ids], [None] * 4 + ["", "0", '{"a":"é"}'])
+        self.assertEqual(sum("without its result" in line for line in self.log), 3)
+        self.assertEqual(await self.queue.counts(), millrace.Counts(done=7))
+
+    async def test_denied_result_does_not_repeat_the_job(self):
+        self.work(lambda job: "text", url=self.login("+@all -xq.ack"), history=600)
+        id = await self.queue.add({"n": 1})
+        self.assertIsNone(await self.result(id))
+        self.assertEqual((await self.queue.job(id)).attempts, 1)
+
+    async def test_many_waits_block_neither_add_nor_each_other(self):
+        async def handle(job):
+            if job.fields["n"] != "last":
+                await finish.wait()
+            return job.fields["n"]
+
+        finish = asyncio.Event()
+        proxy = self.proxy()
+        self.queue = self.open(url=f"{proxy.url}?socket_timeout=600")
+        waits = asyncio.gather(*[self.result(await self.queue.add({"n": n})) for n in range(50)])
+        self.work(handle, history=600, concurrency=51)
+        self.assertEqual(await self.result(await self.queue.add({"n": "last"})), "last")
+        finish.set()
+        self.assertEqual(await waits, [str(n) for n in range(50)])
+        self.assertLessEqual(len(proxy.clients), WAIT_CONNECTIONS + 1)
+
+    async def test_name_that_looks_like_an_id_finds_its_job(self):
+        ready = asyncio.Event()
+        self.work(lambda job: "sent", history=600, on_ready=ready.set)
+        await ready.wait()
+        self.assertEqual(await self.result(await self.queue.add({"n": 1}, id="2027-01", delay=0.05)), "sent")
+        name = await self.queue.add({"n": 1}, id="2027-02", every=3600)
+        job = await self.queue.job(name)
+        await self.queue.add({"n": 2}, id=name, every=3600)
+        self.assertEqual((job.state, job.due), ("scheduled", (await self.queue.job(name)).due))
+        with self.assertRaises(TimeoutError):
+            millrace.Queue(self.name, url=url).result(name, timeout=0.05)
+        self.assertEqual([await self.queue.abort(name), await self.queue.abort(name)], [True, False])
+        with self.assertRaisesRegex(millrace.JobFailedError, "history"):
+            await self.result(name)
+
+    async def test_result_follows_a_redrive_with_a_new_id(self):
+        id = await self.queue.add({"n": 1})
+        self.work(lambda job: 1 // (job.id != id), history=600, max_attempts=1)
+        with self.assertRaisesRegex(millrace.JobFailedError, "is dead: ZeroDivisionError"):
+            await self.result(id)
+        db.xdel(self.name, id)
+        db.execute_command("XQ.REDRIVE", f"{{{self.name}}}.dead", self.name, "workers", "-", "+")
+        self.assertEqual(await self.result(id), "1")
+
+    async def test_aborted_job_frees_its_key_before_ack_wait(self):
+        def handle(job):
+            if job.id == first:
+                for n in range(1000):
+                    job.progress(n)
+                job.cancelled.wait()
+
+        first, second = [await self.queue.add({"key": "same"}) for _ in range(2)]
+        self.assertEqual(await self.queue.counts(), millrace.Counts(waiting=2))
+        self.work(handle, history=600, order_by="key", ack_wait=3600)
+        plain = millrace.Queue(self.name, url=url)
+        await until(lambda: plain.job(first).progress == "999")
+        self.assertTrue(plain.abort(first))
+        await self.result(second)
+        self.assertEqual(plain.job(first).state, "cancelled")
+
+    async def test_progress_of_an_earlier_attempt_is_dropped(self):
+        async def handle(job):
+            attempts.append(job)
+            if job.attempt == 1:
+                raise millrace.RetryAfter(0)
+            job.progress("new")
+            attempts[0].progress("old")
+            await asyncio.Event().wait()
+
+        attempts = []
+        id = await self.queue.add({"n": 1})
+        self.work(handle)
+        plain = millrace.Queue(self.name, url=url)
+        await until(lambda: plain.job(id).progress == "new")
+        with self.assertRaisesRegex(ValueError, "1024 bytes"):
+            attempts[1].progress("é" * 513)
+
+
+class SettingsTest(Case):
+    async def settings_after(self, **options):
+        worker = millrace.Worker(self.name, print, url=url, on_ready=lambda: worker.stop(), **options)
+        await worker.serve()
+        info = pairs(db.execute_command("XQ.INFO", self.name))
+        return [b" ".join(part[b"settings"]).decode() for part in (info, pairs(info[b"groups"][0]))]
+
+    async def test_options_reach_a_topic(self):
+        db.execute_command("XQ.TOPIC", self.name, "SHARDS", 2, "KEY", "tenant")
+        options = {"fair_by": "tenant", "key_limit": 2, "max_in_flight": 3, "rate": (4, 1), "key_rate": (5, 2)}
+        options |= {"expire": 6, "max_attempts": 7, "exclusive": False}
+        with self.assertRaisesRegex(redis.ResponseError, "per_shard"):
+            await self.settings_after(**options)
+        stream, group = await self.settings_after(
+            **options, per_shard=True, retention=millrace.Retention(max_len=0, refuse=8)
+        )
+        self.assertIn("MAXLEN 0 ACKED REFUSE 8", stream)
+        self.assertIn("MAXINFLIGHT 3 CONSUMERIDLE 3600000", group)
+        self.assertIn("FAIRBY tenant KEYLIMIT 2 RATE 4 1000 KEYRATE 5 2000 EXPIRE 6000", group)
+
+    async def test_existing_group_gets_no_consumer_idle(self):
+        db.xgroup_create(self.name, "workers", mkstream=True)
+        stream, group = await self.settings_after(retention=millrace.Retention(max_age=60, acked=False))
+        self.assertEqual(stream, "MAXAGE 60000")
+        self.assertNotIn("CONSUMERIDLE", group)
+
+
+class AddManyTest(Case):
+    def numbers(self):
+        return [int(fields[b"n"]) for _, fields in db.xrange(self.name)]
+
+    async def test_lost_replies_cause_no_duplicates_in_a_small_window(self):
+        def lose_some(chunk):
+            has_ids = re.search(rb"-\d+\r\n\$\d+\r\n\d+-", chunk)
+            return None if has_ids and losses and losses.pop() else chunk
+
+        losses = [True, False] * 3
+        db.xadd(self.name, {"n": -1})
+        db.execute_command("XCFGSET", self.name, "IDMP-MAXSIZE", 20)
+        queue = millrace.Queue(self.name, url=self.proxy(on_reply=lose_some).url)
+        self.assertEqual(queue.add_many({"n": n} for n in range(200)), 200)
+        self.assertEqual((self.numbers(), losses), (list(range(-1, 200)), []))
+
+    async def test_source_is_read_lazily_with_only_the_right_to_add(self):
+        def jobs():
+            yield from ({"n": n} for n in range(1500))
+            self.assertGreaterEqual(db.xlen(self.name), 500)
+
+        queue = self.open(url=self.login("+xadd"))
+        for _ in range(2):
+            self.assertEqual(await queue.add_many(jobs(), id=lambda job: str(job["n"])), 1500)
+        self.assertEqual(self.numbers(), list(range(1500)))
+
+    async def test_job_does_not_wait_for_a_slow_source(self):
+        async def jobs():
+            yield {"n": 0}
+            await until(self.numbers)
+            yield {"n": 1}
+            yield {"n": 2, "tags": [{1}]}
+
+        with self.assertRaisesRegex(millrace.AddManyError, "after 2 jobs.*field 'tags'"):
+            await self.queue.add_many(jobs())
+        self.assertEqual(self.numbers(), [0, 1])
+
+    async def test_error_counts_the_jobs_before_the_rejected_one(self):
+        db.xadd(self.name, {"n": -1})
+        db.execute_command("XQ.SET", self.name, "REFUSE", 6)
+        with self.assertRaisesRegex(millrace.AddManyError, "FULL") as caught:
+            await self.queue.add_many({"n": n} for n in range(10))
+        self.assertEqual(caught.exception.added, 5)
