@@ -32,8 +32,22 @@
 //	retry-after   in attempt 1, asks for a retry after the delay in the field "ms"
 //	wait          returns once the file in the field "file" exists, or fails when it is cancelled
 //	stubborn      like wait, but ignores cancellation
-//	crash         kills the worker with SIGKILL
+//	crash         kills the worker with SIGKILL, after the delay in the field "ms", if any
+//	sleep         returns after the delay in the field "ms"
+//	cause         fails with the text "boom", caused by an error with the text "root cause"
+//	progress      reports the progress "half", and continues like wait
+//	result        returns the field "text", repeated as often as the field "times" says, or once
 //
 // In the mode "add" it reads JSON lines of the type request from standard input, adds each job, and
-// prints "OK <entry ID or schedule name>", "UNKNOWN" or "ERROR <text>".
+// prints "OK <entry ID or schedule name>", "UNKNOWN" or "ERROR <text>". A request with "op" makes another
+// call, and prints after "OK":
+//
+//	job      the state of the job "id"
+//	result   its result, or "!" and the state in which it has failed
+//	abort    true if it has been cancelled, or false
+//	counts   the numbers of waiting, running and scheduled jobs
+//	many     how many of "count" jobs, numbered from 0, one call has added
+//	burst    how many of "count" concurrent calls have succeeded, have an unknown outcome, and have failed
+//
+// With telemetry, both modes print "SPAN <send or process> <trace ID>" for each span.
 package workers

@@ -44,6 +44,16 @@ type settings struct {
 	OrderBy     string    `json:"orderBy,omitempty"`
 	Batch       int       `json:"batch,omitempty"`
 	Exclusive   bool      `json:"exclusive,omitempty"`
+
+	HistoryMs         int    `json:"historyMs,omitempty"`
+	TimeoutMs         int    `json:"timeoutMs,omitempty"`
+	AddTimeoutMs      int    `json:"addTimeoutMs,omitempty"`
+	CA                string `json:"ca,omitempty"` // the path of a PEM file
+	PriorityBy        string `json:"priorityBy,omitempty"`
+	FairBy            string `json:"fairBy,omitempty"`
+	Rate              []int  `json:"rate,omitempty"` // jobs, and ms
+	RetentionMaxAgeMs int    `json:"retentionMaxAgeMs,omitempty"`
+	Telemetry         bool   `json:"telemetry,omitempty"`
 }
 
 type sentinel struct {
@@ -59,6 +69,9 @@ type request struct {
 	DelayMs  int            `json:"delayMs,omitempty"`
 	Cron     string         `json:"cron,omitempty"`
 	TimeZone string         `json:"timeZone,omitempty"`
+	EveryMs  int            `json:"everyMs,omitempty"`
+	Op       string         `json:"op,omitempty"`
+	Count    int            `json:"count,omitempty"`
 }
 
 // driver is a worker under test, and the producer that belongs to it.
@@ -95,6 +108,9 @@ func (d driver) command(t *testing.T, mode string, s settings) *exec.Cmd {
 		"--drain":        fmt.Sprint(s.DrainMs, "ms"),
 		"--ack-wait":     fmt.Sprint(s.AckWaitMs, "ms"),
 		"--max-attempts": fmt.Sprint(s.MaxAttempts),
+		"--history":      fmt.Sprint(s.HistoryMs, "ms"),
+		"--timeout":      fmt.Sprint(s.TimeoutMs, "ms"),
+		"--ca-cert":      s.CA,
 		"--order-by":     s.OrderBy,
 		"--batch":        fmt.Sprint(s.Batch),
 		"--exclusive":    fmt.Sprint(s.Exclusive),

@@ -61,11 +61,12 @@ type worker struct {
 }
 
 // start starts a worker. All workers of a queue append to one file, which orders their events.
-func (q *queue) start() *worker {
+func (q *queue) start() *worker { return q.startCommand(q.driver.command(q.t, "work", q.settings)) }
+
+func (q *queue) startCommand(cmd *exec.Cmd) *worker {
 	out, err := os.OpenFile(q.outputFile(), os.O_WRONLY|os.O_APPEND, 0)
 	must.OK(q.t, err)
 	defer out.Close()
-	cmd := q.driver.command(q.t, "work", q.settings)
 	cmd.Stdout, cmd.Stderr = out, out
 	w := &worker{process: launch(q.t, cmd)}
 	q.workers = append(q.workers, w)

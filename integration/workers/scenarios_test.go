@@ -37,7 +37,7 @@ var scenarios = []scenario{
 	{name: "EXCLUSIVE", run: exclusive},
 	{name: "SIGTERM drains", run: drain},
 	{name: "SIGTERM releases a cancelled job", run: drainCancels, quick: true},
-	{name: "second signal ends the drain", run: secondSignal, packagesOnly: true},
+	{name: "second signal ends the drain", run: secondSignal},
 	{name: "SIGTERM leaves a stubborn job", run: drainLeavesStubbornJob, packagesOnly: true},
 	{name: "worker is killed", run: killedWorker},
 	{name: "settings of the operator are kept", run: operatorSettings},
@@ -52,11 +52,14 @@ var scenarios = []scenario{
 func TestWorkerScenarios(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "the workers are other processes")
 	t.Parallel()
-	runScenarios(t, drivers, scenarios)
+	runScenarios(t, drivers, slices.Concat(scenarios, faultScenarios, jobScenarios))
 }
 
 func runScenarios(t *testing.T, drivers []driver, scenarios []scenario) {
-	addr := node.Standalone(t, "--partitions", "2")
+	runScenariosOn(t, node.Standalone(t, "--partitions", "2"), drivers, scenarios)
+}
+
+func runScenariosOn(t *testing.T, addr string, drivers []driver, scenarios []scenario) {
 	for i, s := range scenarios {
 		for j, d := range drivers {
 			if s.packagesOnly && !d.isPackage() {
@@ -343,25 +346,39 @@ func logIn(q *queue, role string) {
 	if line == nil {
 		q.t.Fatalf("the manual has no ACL for a %s", role)
 	}
+	logInWith(q, role, string(line[1]))
+}
+
+func logInWith(q *queue, role, rules string) {
 	user := role + "-" + q.settings.Stream
 	args := []any{"ACL", "SETUSER", user}
-	for rule := range strings.FieldsSeq(string(line[1])) {
+	for rule := range strings.FieldsSeq(rules) {
 		args = append(args, strings.Replace(rule, "jobs", q.settings.Stream, 1))
 	}
 	q.do(append(args, "on", ">password")...)
 	q.settings.URL = "redis://" + user + ":password@" + q.addr
 }
 
-// documentedRights makes a worker send each of its commands. addOptions does so for a producer.
-func documentedRights(q *queue) {
-	q.settings.MaxAttempts = 1
+// The rights in the manual of 0.5.0, which must remain sufficient.
+const (
+	releasedProducer = "~jobs +xadd +xq.schedule +xq.cancel"
+	releasedWorker   = "~jobs %W~{jobs}.dead +xreadgroup +xack +xpending +xq.nack +xq.touch +xq.info +xgroup|create +xgroup|delconsumer +xq.alter"
+)
+
+func logInAsReleasedWorker(q *queue) {
 	if !q.driver.isPackage() { // its flags for settings need the rights of millrace group set
 		stream := q.settings.Stream
 		q.do("XGROUP", "CREATE", stream, group, 0, "MKSTREAM")
-		q.do("XQ.SET", stream, "GROUP", group, "ACKWAIT", neverMs, "DEADLETTER", 1, "{"+stream+"}.dead")
+		q.do("XQ.SET", stream, "GROUP", group, "ACKWAIT", q.settings.AckWaitMs, "BACKOFF", 10, 10, "DEADLETTER", q.settings.MaxAttempts, "{"+stream+"}.dead")
 		q.settings.AckWaitMs, q.settings.BackoffMs, q.settings.MaxAttempts = 0, nil, 0
 	}
-	logIn(q, "worker")
+	logInWith(q, "worker", releasedWorker)
+}
+
+// documentedRights makes a worker send each command that needs no new option. addOptions does so for a producer.
+func documentedRights(q *queue) {
+	q.settings.MaxAttempts = 1
+	logInAsReleasedWorker(q)
 	w := q.start()
 	q.add("a", "ok")
 	q.add("b", "fail")
@@ -378,7 +395,7 @@ func documentedRights(q *queue) {
 }
 
 func addOptions(q *queue) {
-	logIn(q, "producer")
+	logInWith(q, "producer", releasedProducer)
 	stream := q.settings.Stream
 	once := request{Fields: job("a"), ID: "once"}
 	later := request{Fields: job("b"), ID: "later", DelayMs: neverMs}

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The handler of millrace consume --exec. ../doc.go describes its behavior and output.
-read -r job
+job=$(head -c 1000) # any padding comes last
 
 # field NAME sets value. The scenarios use no values that JSON escapes.
 field() {
@@ -8,6 +8,11 @@ field() {
   [ "$value" != "$job" ] || value=
   value=${value#*\"}
   value=${value%%\"*}
+}
+
+pause() {
+  field ms
+  sleep "${value:-0}e-3"
 }
 
 field n
@@ -22,14 +27,23 @@ case $value:$JOB_ATTEMPT in
     echo boom >&2
     exit 65
     ;;
-  wait:*)
+  wait:* | stubborn:*)
+    [ "$value" = wait ] || trap '' TERM
     field file
     until [ -e "$value" ]; do
       kill -0 "$PPID" || exit 1
       sleep 0.1
     done
     ;;
+  cause:*)
+    printf 'root cause\nboom\n' >&2
+    exit 1
+    ;;
+  sleep:*)
+    pause
+    ;;
   crash:*)
+    pause
     kill -9 "$PPID"
     exit 1
     ;;

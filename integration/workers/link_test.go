@@ -1,0 +1,94 @@
+package workers
+
+import (
+	"bufio"
+	"crypto/tls"
+	"io"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
+)
+
+// link is a proxy between a driver and the server.
+type link struct {
+	tls        *tls.Config // nil for plain connections
+	slow       bool        // the replies of all connections share 1 MB/s
+	mutesAfter string      // a connection gets no more replies once it has sent this command
+
+	// node is the number of the node that new connections reach. The earlier nodes have lost their quorum.
+	node    atomic.Int64
+	sending sync.Mutex
+}
+
+// connectThrough makes the next processes use a link.
+func (q *queue) connectThrough(l *link) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must.OK(q.t, err)
+	q.t.Cleanup(func() { listener.Close() })
+	q.settings.URL = "redis://" + listener.Addr().String()
+	if l.tls != nil {
+		listener = tls.NewListener(listener, l.tls)
+		q.settings.URL = strings.Replace(q.settings.URL, "redis://127.0.0.1", "rediss://localhost", 1)
+	}
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			go l.serve(conn, q.addr)
+		}
+	}()
+}
+
+func (l *link) serve(conn net.Conn, addr string) {
+	defer conn.Close()
+	server, err := net.Dial("tcp", addr)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	var muted atomic.Bool
+	go l.copyReplies(conn, server, &muted)
+	node, in := l.node.Load(), bufio.NewReader(conn)
+	for {
+		command, err := resptest.Read(in)
+		if err != nil {
+			return
+		}
+		encoded := command.Append(nil)
+		if node != l.node.Load() {
+			encoded = resptest.Encode([]string{"EVAL", "return redis.error_reply('CLUSTERDOWN no quorum')", "0"})
+		}
+		if strings.EqualFold(command.Word(0), l.mutesAfter) {
+			muted.Store(true)
+		}
+		if _, err := server.Write(encoded); err != nil {
+			return
+		}
+	}
+}
+
+func (l *link) copyReplies(to io.WriteCloser, from io.Reader, muted *atomic.Bool) {
+	defer to.Close()
+	buffer := make([]byte, 16<<10)
+	for {
+		n, err := from.Read(buffer)
+		if err != nil {
+			return
+		}
+		if l.slow {
+			l.sending.Lock()
+			time.Sleep(time.Duration(n) * time.Microsecond)
+			l.sending.Unlock()
+		}
+		if !muted.Load() {
+			_, _ = to.Write(buffer[:n]) // serve notices a closed connection
+		}
+	}
+}
