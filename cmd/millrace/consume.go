@@ -31,7 +31,7 @@ func newConsume() *cobra.Command {
 	flags.StringVar(&o.Consumer, "consumer", "", "unique `name` of this consumer (default: generated)")
 	path := flags.String("exec", "", "`program` to run for each job; its arguments follow --")
 	flags.Var(numberFlag(&o.Concurrency, 1, 1000), "concurrency", "programs that run at a time")
-	flags.Var(lengthFlag(&program.Timeout), "timeout", "kill a program after this `duration`, and retry its job")
+	flags.Var(lengthFlag(&program.Timeout), "timeout", "stop a program after this `duration`, and retry its job")
 	flags.Var(lengthFlag(&o.Drain), "drain", "`duration` for which programs may finish after SIGTERM")
 	flags.VarP(numberFlag(&o.Count, 1, math.MaxInt), "count", "n", "exit after this many deliveries")
 	flags.Var(lengthFlag(&o.Idle), "idle-exit", "exit after this `duration` without a job")
@@ -61,8 +61,10 @@ func newConsume() *cobra.Command {
 			if err := (&admin.Admin{Session: s, Confirm: c.confirm}).Join(c.Context(), o.Stream, o.Group, change); err != nil {
 				return err
 			}
-			defer untilInterrupt(c.Command)()
-			return consume.Run(c.Context(), s, o)
+			ctx, hurry, stop := twoInterrupts(c.Context())
+			defer stop()
+			o.Hurry = hurry
+			return consume.Run(ctx, s, o)
 		})
 	}, settings.FlagGroup)
 }

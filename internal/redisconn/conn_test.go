@@ -149,3 +149,21 @@ func TestCommandIsNotSentIfTheServerHasClosedAnIdleConnection(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestLargeValuePassesASlowLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		served, client := net.Pipe()
+		c := redisconn.New(client, 5*time.Second)
+		written := make(chan error, 1)
+		go func() {
+			defer c.Close()
+			written <- redisconn.NewDuplex(c).Write(make([]byte, 4<<20))
+		}()
+		for err := error(nil); err == nil; time.Sleep(time.Second) {
+			_, err = io.CopyN(io.Discard, served, 100_000)
+		}
+		if err := <-written; err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -3,6 +3,7 @@ package redisconn
 import (
 	"context"
 	"net"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -52,11 +53,21 @@ func (s *socket) Read(b []byte) (int, error) {
 	return s.Conn.Read(b)
 }
 
-func (s *socket) Write(b []byte) (int, error) {
-	if s.timeout > 0 {
-		_ = s.SetWriteDeadline(time.Now().Add(s.timeout)) // if the socket is closed, Write fails too
+// maxWrite is how many bytes share a deadline, so that a large value can pass a slow link.
+const maxWrite = 256 << 10
+
+func (s *socket) Write(b []byte) (written int, _ error) {
+	for part := range slices.Chunk(b, maxWrite) {
+		if s.timeout > 0 {
+			_ = s.SetWriteDeadline(time.Now().Add(s.timeout)) // if the socket is closed, Write fails too
+		}
+		n, err := s.Conn.Write(part)
+		written += n
+		if err != nil {
+			return written, err
+		}
 	}
-	return s.Conn.Write(b)
+	return written, nil
 }
 
 // Close leaves the decision to afterCommand, or to the next dial.

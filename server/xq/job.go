@@ -1,6 +1,7 @@
 package xq
 
 import (
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -36,6 +37,11 @@ type Job struct {
 // Active reports whether a wait for the job would block.
 func (j Job) Active() bool {
 	return j.State == JobWaiting || j.State == JobRunning || j.State == JobRetrying
+}
+
+// FailureReported reports whether the last failed attempt is known to have ended with a report of its worker, and so not in a crash.
+func (j Job) FailureReported() bool {
+	return j.Error != "" && !strings.HasPrefix(j.Error, "timed out: not acknowledged") && !strings.HasPrefix(j.Error, "abandoned:")
 }
 
 // Job returns the state of a job.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
@@ -76,7 +77,7 @@ func (a *Admin) alter(ctx context.Context, s Settings, target ...any) error {
 	return withFlagNames(a.sendChange(ctx, s, target...))
 }
 
-// sendChange is like alter, but returns an error reply unchanged.
+// sendChange is like alter, but an error reply keeps the names of XQ.SET.
 func (a *Admin) sendChange(ctx context.Context, s Settings, target ...any) error {
 	if s.IsEmpty() {
 		return nil
@@ -85,7 +86,17 @@ func (a *Admin) sendChange(ctx context.Context, s Settings, target ...any) error
 	if s.PerShard {
 		set = append(set, "PERSHARD")
 	}
-	return a.XQ(ctx).Alter(target, set, redisconn.Args(s.Unset))
+	return s.explainNewOption(a.XQ(ctx).Alter(target, set, redisconn.Args(s.Unset)))
+}
+
+// explainNewOption names the option that an older server rejects as a syntax error.
+func (s *Settings) explainNewOption(err error) error {
+	for _, option := range queueopts.Split(s.Set) {
+		if queueopts.Describe(option[0]).Level == feature.JobRecords && strings.HasPrefix(redisconn.ReplyOf(err), "ERR syntax error") {
+			return redisconn.Error("ERR " + option[0] + " needs Millrace 0.6: upgrade the server")
+		}
+	}
+	return err
 }
 
 // alterGroup sends a change for a group. next is its settings after the change.

@@ -4,6 +4,7 @@ package child
 
 import (
 	"context"
+	"os"
 	"os/exec"
 )
 
@@ -11,3 +12,8 @@ import (
 func Command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, program, args...)
 }
+
+func terminate(p *os.Process) error { return p.Kill() }
+
+// WasInterrupted is false on systems without signals.
+func WasInterrupted(*os.ProcessState) bool { return false }

@@ -1,4 +1,4 @@
-// Package child prepares the processes that subcommands start.
+// Package child starts and stops the processes of subcommands, together with their children.
 //
-// Imported by cmd/millrace/consume and cmd/millrace/playground.
+// Imported by cmd/millrace, cmd/millrace/consume and cmd/millrace/playground.
 package child

@@ -59,19 +59,21 @@ func (p *Program) Handle(ctx context.Context, e *client.Entry) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(e.AppendJSON(nil)), p.Stdout, stderr
 	// Not MILLRACE_: the program may run millrace, which rejects unknown variables with that prefix.
 	cmd.Env = append(os.Environ(), "JOB_ID="+e.ID.String(), fmt.Sprint("JOB_ATTEMPT=", e.Attempt), "JOB_STREAM="+p.Stream, "JOB_GROUP="+p.Group)
-	err := cmd.Run()
+	stopped, err := child.Run(cmd)
 	text := strings.TrimSpace(strings.ToValidUTF8(string(stderr.end), ""))
 	switch state := cmd.ProcessState; {
+	case (stopped || state == nil) && errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return &Failure{Text: strings.TrimSpace(fmt.Sprintf("%s\ntimed out after %v", text, p.Timeout))}
+	case stopped:
+		return ctx.Err()
 	case state == nil:
 		return fmt.Errorf("start the program of --exec: %w; check its #! line, and that its lines do not end in CRLF", err)
 	case state.Success():
 		return nil
 	case client.CheckPipe(p.Stdout) != nil: // the job is not at fault
 		return client.CheckPipe(p.Stdout)
-	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return &Failure{Text: strings.TrimSpace(fmt.Sprintf("%s\ntimed out after %v", text, p.Timeout))}
 	default:
-		return &Failure{Text: cmp.Or(text, state.String()), Fatal: state.ExitCode() == ExitFatal}
+		return &Failure{Text: cmp.Or(text, state.String()), Fatal: state.ExitCode() == ExitFatal, Interrupted: child.WasInterrupted(state)}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -20,8 +21,9 @@ var errLost = errors.New("it was canceled, or this worker no longer owns it")
 
 // rules holds the group's settings that concern a worker.
 type rules struct {
-	ackWait    time.Duration // 0 for a plain group
-	sequential bool          // all jobs are in one order
+	ackWait     time.Duration // 0 for a plain group
+	sequential  bool          // all jobs are in one order
+	maxAttempts int           // 0 for no limit
 }
 
 func (w *worker) loadRules(ctx context.Context) error {
@@ -33,9 +35,10 @@ func (w *worker) loadRules(ctx context.Context) error {
 	r := new(rules)
 	values := map[string]string{}
 	for _, option := range queueopts.Split(group.Settings) {
-		values[option[0]] = option[len(option)-1]
+		values[option[0]] = option[min(1, len(option)-1)]
 	}
 	r.ackWait, _ = time.ParseDuration(values["ACKWAIT"] + "ms")
+	r.maxAttempts, _ = strconv.Atoi(values["DEADLETTER"])
 	r.sequential = values["EXCLUSIVE"] != "" && values["ORDERBY"] == ""
 	w.rules.Store(r)
 	return nil
@@ -53,6 +56,7 @@ func (w *worker) sendHeartbeats(ctx context.Context) {
 	var warn sync.Once
 	for syncx.Sleep(ctx, min(cmp.Or(w.rules.Load().ackWait, w.ClaimAfter)/4, 2*time.Second)) {
 		_ = w.loadRules(ctx) // the next read reports a deleted group
+		queue{w}.touchInTransit(ctx)
 		jobs := w.heldJobs()
 		if len(jobs) == 0 {
 			continue

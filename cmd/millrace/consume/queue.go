@@ -3,17 +3,23 @@ package consume
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/server/xq"
 )
 
+// maxReadBytes limits a reply that has several jobs.
+const maxReadBytes = 1 << 20
+
 // queue is the protocol for a group with ACKWAIT.
 type queue struct{ *worker }
 
 func (q queue) read(ctx context.Context, n int) ([]client.Entry, error) {
+	q.readBegan.Store(new(time.Now()))
+	defer q.readBegan.Store(nil)
 	// In a queue, CLAIM only adds the delivery counts to the reply.
-	return q.readGroup(ctx, n, "CLAIM", q.ClaimAfter.Milliseconds())
+	return q.readGroup(ctx, n, "MAXSIZE", maxReadBytes, "CLAIM", q.ClaimAfter.Milliseconds())
 }
 
 func (w *worker) readGroup(ctx context.Context, n int, options ...any) ([]client.Entry, error) {
@@ -27,6 +33,21 @@ func (w *worker) readGroup(ctx context.Context, n int, options ...any) ([]client
 
 func (q queue) touch(ctx context.Context, ids []string) ([]string, error) {
 	return q.heartbeats.XQ(ctx).Touch(q.jobs(ids...))
+}
+
+// touchInTransit renews the jobs of a reply that is slow to arrive. It is best effort.
+func (q queue) touchInTransit(ctx context.Context) {
+	if began := q.readBegan.Load(); began == nil || time.Since(*began) <= block {
+		return
+	}
+	owned, _ := q.heartbeats.Pending(ctx, q.Stream, q.Group, "-", "+", q.Concurrency*q.Batch, q.Consumer)
+	var ids []string
+	for _, p := range owned {
+		ids = append(ids, p.ID)
+	}
+	if len(ids) > 0 {
+		_, _ = q.touch(ctx, ids)
+	}
 }
 
 func (q queue) jobs(ids ...string) xq.Jobs {

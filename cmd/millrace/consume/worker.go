@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"strings"
 	"sync"
@@ -14,16 +13,22 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/sync/semaphore"
 
+	"github.com/millrace-io/millrace/cmd/millrace/child"
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/streams"
 )
 
 // block is how long one read waits, and so how long a shutdown can take to begin.
 const block = 500 * time.Millisecond
+
+// signalSpread is how much later than its programs the worker may notice a signal to all processes, as systemd sends it.
+const signalSpread = time.Second
+
+// errorRestarted is the error of the jobs that an earlier process with the same consumer name has left.
+const errorRestarted = "abandoned: the worker was restarted"
 
 // Handler processes a job. A *Failure concerns the job; any other error stops the worker.
 type Handler func(context.Context, *client.Entry) error
@@ -32,6 +37,8 @@ type Handler func(context.Context, *client.Entry) error
 type Failure struct {
 	Text  string
 	Fatal bool // the job must not be retried
+	// Interrupted means that a signal has ended the handler. During a shutdown, the attempt then does not count.
+	Interrupted bool
 }
 
 func (f *Failure) Error() string { return f.Text }
@@ -43,10 +50,11 @@ type Options struct {
 	Handle        Handler
 	Batch         int // jobs per read; above 1, Handle must return no Failure
 	Concurrency   int
-	Count         int           // stop after this many deliveries; 0 for no limit
-	Idle          time.Duration // stop after this long without a job; 0 for no limit
-	ClaimAfter    time.Duration // takes the place of ACKWAIT in a plain group
-	Drain         time.Duration // how long handlers may run after a shutdown has begun
+	Count         int             // stop after this many deliveries; 0 for no limit
+	Idle          time.Duration   // stop after this long without a job; 0 for no limit
+	ClaimAfter    time.Duration   // takes the place of ACKWAIT in a plain group
+	Drain         time.Duration   // how long handlers may run after a shutdown has begun
+	Hurry         context.Context // ends the drain early
 }
 
 // protocol is how a kind of group delivers and takes back jobs.
@@ -64,6 +72,9 @@ type worker struct {
 	reads, results, heartbeats *client.Session
 	rules                      atomic.Pointer[rules]
 	plain                      *plainGroup
+	running                    context.Context           // ends when a shutdown begins
+	readBegan                  atomic.Pointer[time.Time] // nil unless a read of a work queue is in flight
+	askAgainAt                 time.Time                 // see isSuspect
 
 	mu       sync.Mutex // guards the fields below
 	held     map[streams.ID]*job
@@ -78,7 +89,7 @@ type job struct {
 
 // Run processes jobs until ctx is done or a limit is reached, and then waits for the handlers.
 func Run(ctx context.Context, s *client.Session, o Options) error {
-	w := &worker{Options: o, reads: s, results: s.Server.Session(), heartbeats: s.Server.Session()}
+	w := &worker{Options: o, running: ctx, reads: s, results: s.Server.Session(), heartbeats: s.Server.Session()}
 	defer w.results.Close()
 	defer w.heartbeats.Close()
 	w.held, w.lastBusy, w.plain = map[streams.ID]*job{}, time.Now(), &plainGroup{worker: w}
@@ -89,15 +100,17 @@ func Run(ctx context.Context, s *client.Session, o Options) error {
 	if err := w.loadRules(ctx); err != nil {
 		return err
 	}
-	const reportWithin = 5 * time.Second
+	const reportWithin = child.Grace + 5*time.Second
 	handling, stopHandling := outlive(ctx, o.Drain)
 	defer stopHandling()
+	defer context.AfterFunc(o.Hurry, stopHandling)()
 	reporting, stopReporting := outlive(handling, reportWithin)
 	defer stopReporting()
 
 	slots, fetching := errgroup.WithContext(ctx)
-	var beating sync.WaitGroup
-	beating.Go(func() { w.sendHeartbeats(handling) })
+	var background sync.WaitGroup
+	background.Go(func() { w.sendHeartbeats(reporting) })
+	background.Go(func() { child.ReapOrphans(reporting) })
 	err := w.fetch(fetching, func(entries []client.Entry, done func()) {
 		batch, cancel := context.WithCancelCause(handling)
 		jobs := w.hold(entries, cancel)
@@ -120,10 +133,10 @@ func Run(ctx context.Context, s *client.Session, o Options) error {
 		s.Server.Notify(fmt.Sprintf("Waiting up to %v for %s.", o.Drain, display.Count(n, "job", "jobs")))
 	}
 	err = cmp.Or(slots.Wait(), err)
-	stopHandling()
-	beating.Wait()
+	stopReporting()
+	background.Wait()
 	if o.Consumer == "" {
-		w.leave(handling)
+		w.leave(reporting)
 	}
 	return err
 }
@@ -133,39 +146,6 @@ func outlive(parent context.Context, by time.Duration) (context.Context, context
 	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
 	context.AfterFunc(parent, func() { time.AfterFunc(by, cancel) })
 	return ctx, cancel
-}
-
-// fetch reads jobs whenever a slot is idle. start occupies the slot until it calls done.
-func (w *worker) fetch(ctx context.Context, start func(entries []client.Entry, done func())) error {
-	slots := semaphore.NewWeighted(int64(w.Concurrency))
-	if err := w.giveBackUnheld(ctx, &Failure{Text: "the worker was restarted"}); err != nil && !errcode.Is(err, errcode.NoPerm) {
-		return err
-	}
-	for left := cmp.Or(w.Count, math.MaxInt); left > 0; {
-		weight := int64(1)
-		if w.rules.Load().sequential {
-			weight = int64(w.Concurrency)
-		}
-		if err := slots.Acquire(ctx, weight); err != nil {
-			return err
-		}
-		reconnects := w.reads.Reconnects()
-		entries, err := w.protocol().read(ctx, min(w.Batch, left))
-		switch {
-		case err != nil:
-			return err
-		case reconnects != w.reads.Reconnects(): // jobs in a lost reply come before these
-			entries, err = w.recoverLostReply(ctx, entries)
-		case len(entries) == 0 && w.isIdle():
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		left -= len(entries)
-		start(entries, func() { slots.Release(weight) })
-	}
-	return nil
 }
 
 // process handles jobs in order while batch lasts, and reports their results while ctx lasts.
@@ -187,7 +167,10 @@ func (w *worker) process(batch, ctx context.Context, jobs []*job) (err error) {
 	failure, _ := errors.AsType[*Failure](err)
 	switch {
 	case batch.Err() != nil && err != nil:
-		w.notify("Job %s was stopped: %v.", rest[0].ID, stopReason(batch))
+		w.notify("Job %s was stopped: %v.", rest[0].ID, w.stopReason(batch))
+		failure, err = nil, nil
+	case failure != nil && failure.Interrupted && !syncx.Sleep(w.running, signalSpread):
+		w.notify("Job %s was stopped: its program has received the signal too.", rest[0].ID)
 		failure, err = nil, nil
 	case failure != nil && failure.Fatal:
 		w.notify("Job %s failed permanently: %q", rest[0].ID, lastLine(failure.Text))
@@ -207,9 +190,12 @@ func (w *worker) process(batch, ctx context.Context, jobs []*job) (err error) {
 	return err
 }
 
-func stopReason(batch context.Context) string {
+func (w *worker) stopReason(batch context.Context) string {
 	if errors.Is(context.Cause(batch), errLost) {
 		return errLost.Error()
+	}
+	if w.Hurry.Err() != nil {
+		return "a second signal has ended the drain"
 	}
 	return "--drain has expired"
 }
