@@ -7,7 +7,7 @@ one, and its asyncio connections belong to one event loop. A nonblocking socket 
 import asyncio
 import contextlib
 import os
-import selectors
+import select
 import socket
 import sys
 import time
@@ -140,9 +140,12 @@ class Connection:
                     loop.remove_writer(descriptor)
 
     def _block(self, writing: bool, seconds: float) -> None:
-        with getattr(selectors, "PollSelector", selectors.SelectSelector)() as selector:
-            selector.register(self._socket, selectors.EVENT_READ | (selectors.EVENT_WRITE if writing else 0))
-            selector.select(seconds)
+        if not hasattr(select, "poll"):  # select is the last resort: it can fail above descriptor 1023
+            select.select([self._socket], [self._socket] if writing else [], [], seconds)
+            return
+        poll = select.poll()
+        poll.register(self._socket, select.POLLIN | (select.POLLOUT if writing else 0))
+        poll.poll(seconds * 1000)
 
 
 class BlockingConnection(Connection):

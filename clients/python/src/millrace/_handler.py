@@ -108,7 +108,7 @@ class Runner:
             if call.outcome.cancelled():  # the worker has ended
                 raise
             call.error = error
-        call.task.add_done_callback(self.tasks.discard)
+        self.tasks.discard(call.task)
         self._end(call)
 
     def _start_in_thread(self, call: _Call) -> None:

@@ -11,6 +11,9 @@ from typing import Any
 MAX_DELAY_MS = 30 * 86_400_000  # the longest ACKWAIT, and the longest DELAY of XQ.NACK
 MAX_PROGRESS_BYTES = 1024
 
+_JSON = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False)
+_BINARY = (bytes, bytearray, memoryview)
+
 Duration = float | timedelta
 """A timedelta, or seconds."""
 
@@ -95,10 +98,10 @@ def milliseconds(name: str, duration: Duration) -> int:
 
 def encode(value: object) -> bytes:
     """Keeps text and bytes as they are, and converts other values to JSON."""
-    if isinstance(value, bytes | bytearray | memoryview):
+    if isinstance(value, _BINARY):
         return bytes(value)
     if not isinstance(value, str):
-        value = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False)
+        value = _JSON.encode(value)
     return value.encode(errors="surrogateescape")
 
 

@@ -81,10 +81,12 @@ class Link:
         self._busy.add(connection)
         try:
             replies = await connection.exchange(commands, deadline)
-            if any(isinstance(reply, Exception) and code(reply) == "MOVED" for reply in replies):
+            errors = [reply for reply in replies if isinstance(reply, Exception)]
+            if errors and "MOVED" in map(code, errors):
                 checked((await connection.exchange([("MILLRACE", "PROXY")], deadline))[0])
                 replies = await connection.exchange(commands, deadline)
-            is_healthy = not any(isinstance(reply, Exception) and is_transient(reply) for reply in replies)
+                errors = [reply for reply in replies if isinstance(reply, Exception)]
+            is_healthy = not any(map(is_transient, errors))
             return replies
         finally:
             self._busy.discard(connection)

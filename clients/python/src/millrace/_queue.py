@@ -2,7 +2,6 @@
 
 import math
 import os
-import sys
 import time
 import uuid
 from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Mapping
@@ -18,6 +17,7 @@ from ._job import Duration, check, check_name, check_timeout, decode, encode_fie
 from ._link import BlockingLink, Link, run_blocking
 from ._resp import Command
 from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeError
+from ._slots import UNLIMITED
 from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
 from ._telemetry import load_telemetry, sending, with_trace
 
@@ -82,7 +82,7 @@ class AsyncQueue:
         """See Queue.add."""
         deadline = time.monotonic() + check_timeout(timeout)
         words = encode_fields(fields)
-        name = uuid.uuid4().hex if id is None else check_name("id", id)
+        name = os.urandom(16).hex() if id is None else check_name("id", id)
         if recurrence := _recurrence(id, delay, every, cron, time_zone):
             await self._write(["XQ.SCHEDULE", self.name, name, *recurrence, "*", *words], deadline)
             return name
@@ -185,7 +185,7 @@ class AsyncQueue:
 
 class _BlockingQueue(AsyncQueue):
     _link_class = BlockingLink
-    _connections = sys.maxsize  # one for each thread
+    _connections = UNLIMITED  # one for each thread
 
 
 class Queue:

@@ -2,11 +2,15 @@
 
 import asyncio
 import math
+import sys
 import threading
 import time
 from collections import OrderedDict
 
 from ._connection import resolve
+
+UNLIMITED = sys.maxsize
+EXPIRY_INTERVAL = 0.1  # a timer for each waiter would slow a burst of adds down
 
 
 class TaskSlots:
@@ -15,15 +19,17 @@ class TaskSlots:
     def __init__(self, size: int) -> None:
         self.loop = asyncio.get_running_loop()
         self._free = size
-        self._waiters: OrderedDict[asyncio.Future[bool], None] = OrderedDict()
+        self._waiters: OrderedDict[asyncio.Future[bool], float] = OrderedDict()  # with their deadlines
+        self._timer: asyncio.TimerHandle | None = None
 
     async def acquire(self, deadline: float) -> bool:
         if self._free > 0:
             self._free -= 1
             return True
         granted: asyncio.Future[bool] = self.loop.create_future()
-        self._waiters[granted] = None
-        timer = self.loop.call_later(deadline - time.monotonic(), resolve, granted, False)
+        self._waiters[granted] = deadline
+        if self._timer is None:
+            self._timer = self.loop.call_later(EXPIRY_INTERVAL, self._expire)
         try:
             return await granted
         except asyncio.CancelledError:
@@ -31,7 +37,6 @@ class TaskSlots:
                 self.release()
             raise
         finally:
-            timer.cancel()
             self._waiters.pop(granted, None)
 
     def release(self) -> None:
@@ -42,13 +47,23 @@ class TaskSlots:
                 return
         self._free += 1
 
+    def _expire(self) -> None:
+        now = time.monotonic()
+        for granted, deadline in self._waiters.items():
+            if deadline <= now:
+                resolve(granted, False)
+        self._timer = self.loop.call_later(EXPIRY_INTERVAL, self._expire) if self._waiters else None
+
 
 class ThreadSlots:
     def __init__(self, size: int) -> None:
-        self._semaphore = threading.Semaphore(size)
+        self._semaphore = threading.Semaphore(size) if size < UNLIMITED else None
 
     async def acquire(self, deadline: float) -> bool:
+        if self._semaphore is None:
+            return True
         return self._semaphore.acquire(timeout=None if deadline == math.inf else deadline - time.monotonic())
 
     def release(self) -> None:
-        self._semaphore.release()
+        if self._semaphore is not None:
+            self._semaphore.release()
