@@ -45,6 +45,11 @@ def code(error: BaseException) -> str:
     return _CODES.get(type(error).__name__, first)
 
 
+def with_code(error: BaseException) -> str:
+    """Returns the text of an error reply, including a code that redis-py has removed."""
+    return str(error) if str(error).startswith(code(error)) else f"{code(error)} {error}"
+
+
 def name_key(error: BaseException, key: str) -> None:
     """Adds the key to a WRONGTYPE reply, which lacks it."""
     if code(error) == "WRONGTYPE" and str(error).endswith("kind of value"):

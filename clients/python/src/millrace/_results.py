@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Sequence
 
 import redis
 
-from ._errors import backoff, code, is_transient
+from ._errors import backoff, code, is_transient, with_code
 from ._failure import Failure
 from ._group import Group
 from ._job import encode
@@ -84,12 +84,12 @@ class Results:
         except redis.ResponseError as error:
             if is_transient(error):
                 raise
-            if len(ids) == 1:
-                _report_dropped(ids[0], error)
-                del results[ids[0]]
-                return
             for id in ids:
-                await self._store([id], results)
+                if len(ids) > 1 and code(error) != "NOPERM":  # the others may fit
+                    await self._store([id], results)
+                else:
+                    _report_dropped(id, with_code(error))
+                    del results[id]
 
     async def _report(
         self, leases: Sequence[Lease], send: Callable[[list[str]], Awaitable[None]], *, is_nack: bool = False
