@@ -105,7 +105,7 @@ export function namingKey(error: unknown, key: string): unknown {
 
 /** Explains the error of a server that lacks a feature of 0.6. Returns any other error unchanged. */
 export function needingUpgrade(feature: string, error: unknown): unknown {
-  if (!/^ERR .*(unknown command|syntax error|level)/.test(textOf(error))) {
+  if (!/^ERR .*(unknown command|syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))) {
     return error
   }
   return new Error(`${feature} needs Millrace 0.6, at feature level 6: ${textOf(error)}`, { cause: error })

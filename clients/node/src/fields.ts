@@ -10,11 +10,17 @@ import type { Command } from './resp.js'
  */
 export function encodeFields(fields: object, trace?: object): Command {
   check(typeOf(fields) === 'Object', 'a job', 'an object of fields', fields)
-  check(Object.values(fields).some(value => value !== undefined), 'a job', 'an object with at least one field', fields)
+  const flat = flatten(trace ? { ...fields, traceparent: undefined, tracestate: undefined } : fields)
+  check(flat.length > 0, 'a job', 'an object with at least one field', fields)
+  return trace ? [...flat, ...flatten(trace)] : flat
+}
+
+function flatten(fields: object): Command {
   const flat: Command = []
-  for (const [name, value] of Object.entries(trace ? { ...fields, ...trace } : fields)) {
+  for (const name of Object.keys(fields)) {
+    const value: unknown = fields[name as keyof object]
     if (value !== undefined) {
-      flat.push(name, encodeValue(`field "${name}"`, value))
+      flat.push(name, typeof value === 'string' ? value : encodeValue(`field "${name}"`, value))
     }
   }
   return flat

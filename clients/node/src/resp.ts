@@ -6,6 +6,7 @@ export type Command = (string | Buffer)[]
 export class ErrorReply extends Error {}
 
 const LF = 10
+const ZERO = 48
 const MAX_LINE = 1 << 20
 
 /** Returns the command as it is sent: as text, unless it contains bytes. */
@@ -67,18 +68,21 @@ export class Decoder {
 
   /** Returns the end of the value at a position, which is beyond the bytes if it is incomplete. */
   #decode(bytes: Buffer, at: number): number {
-    const next = bytes.indexOf(LF, at) + 1
-    if (next === 0) {
+    let next = at + 1
+    while (next <= bytes.length && bytes[next - 1] !== LF) { // on short lines, faster than indexOf
+      next++
+    }
+    if (next > bytes.length) {
       checkProtocol(bytes.length - at < MAX_LINE)
-      return bytes.length + 1
+      return next
     }
     const type = String.fromCharCode(bytes[at])
-    const line = bytes.toString('utf8', at + 1, next - 2)
     if (type === '+' || type === '-') {
+      const line = bytes.toString('utf8', at + 1, next - 2)
       this.#add(type === '+' ? line : new ErrorReply(line))
       return next
     }
-    const number = Number(line)
+    const number = parseNumber(bytes, at + 1, next - 2)
     checkProtocol(':*$'.includes(type) && Number.isInteger(number))
     if (type === ':') {
       this.#add(number)
@@ -107,6 +111,19 @@ export class Decoder {
       this.#add(array.elements)
     }
   }
+}
+
+/** Avoids a string for each length. */
+function parseNumber(bytes: Buffer, start: number, end: number): number {
+  let number = 0
+  for (let at = start; at < end; at++) {
+    const digit = bytes[at] - ZERO
+    if (digit < 0 || digit > 9) {
+      return Number(bytes.toString('latin1', start, end))
+    }
+    number = number * 10 + digit
+  }
+  return number
 }
 
 function checkProtocol(valid: boolean): void {

@@ -75,7 +75,7 @@ export class Worker extends EventEmitter<Events> {
   #fatal?: Error
 
   constructor(name: string, handler: Handler, options: WorkerOptions = {}) {
-    super()
+    super({ captureRejections: true })
     check(typeof handler === 'function', 'the handler', 'a function', handler)
     checkKeys('Worker', options, [...CONNECTION_OPTIONS, 'group', 'concurrency', 'timeout', 'telemetry', ...GROUP_SETTINGS])
     this.name = checkName('the name of the queue', name)
@@ -294,7 +294,12 @@ export class Worker extends EventEmitter<Events> {
         console.error(`millrace: worker of "${this.name}": ${text}`)
       }
     } catch (error) {
-      console.error(`millrace: worker of "${this.name}": an event listener failed:`, error)
+      this[EventEmitter.captureRejectionSymbol](error)
     }
+  }
+
+  /** Logs the error of a listener, which may be async. */
+  override [EventEmitter.captureRejectionSymbol](...[error]: unknown[]): void {
+    console.error('millrace: worker of "%s": an event listener failed:', this.name, error)
   }
 }

@@ -79,6 +79,14 @@ describe('adding', concurrently, () => {
     assert.deepEqual(await stored('narrow'), numbered(5))
   })
 
+  test('a new connection has the user and the database of the URL', async t => {
+    await send('ACL', 'SETUSER', 'odd', 'on', '>p@:/%é', '~*', '+@all')
+    const proxy = await startProxy(t, server, [{ command: 'XADD' }])
+    const queue = openQueue(t, 'selected', { url: `${proxy.replace('//', `//odd:${encodeURIComponent('p@:/%é')}@`)}/3` })
+    await queue.add({ n: 1 })
+    assert.deepEqual([(await queue.counts()).waiting, await send('XLEN', 'selected')], [1, 0])
+  })
+
   test('add sends nothing after its deadline', async t => {
     const queue = openQueue(t, 'late')
     await assert.rejects(queue.add({ n: 1 }, { timeout: 0.001 }), /timed out/)
@@ -130,6 +138,15 @@ describe('results', concurrently, () => {
     assert.equal((await queue.job('2030-12')).state, 'scheduled')
     assert.equal(await queue.abort('2030-12'), true)
     await assert.rejects(queue.result('2030-12'), { name: 'JobFailedError', message: /option history/ })
+  })
+
+  test('a server below level 6 is reported as such', async t => {
+    const reasons = ['requires Millrace 0.6.0 on all nodes', 'is not available yet', 'becomes available in 5m']
+    const replies = ["-ERR unknown command 'XQ.ABORT'", ...reasons.map(reason => `-ERR XQ.ABORT ${reason}`)]
+    const queue = openQueue(t, 'old', { url: await startProxy(t, server, replies.map(reply => ({ command: 'XQ.ABORT', reply }))) })
+    for (const reply of replies) {
+      await assert.rejects(queue.abort('1-0'), /abort needs Millrace 0\.6/, reply)
+    }
   })
 
   test('a wait follows a redrive', async t => {
@@ -197,6 +214,13 @@ describe('handlers', concurrently, () => {
     assert.ok(Buffer.byteLength(describeFailure(error)) <= 4096)
     assert.match(describeFailure(new AggregateError([new TypeError('inner')], 'outer')), /^outer\n +at .*TypeError: inner/s)
     assert.match(describeFailure(Object.defineProperty(new Error(), 'message', { get: assert.fail })), /cannot be read/)
+  })
+
+  test('an async listener that throws is logged', async t => {
+    const log = t.mock.method(console, 'error', () => {})
+    await openQueue(t, 'listener').add({ n: 1 })
+    startWorker(t, 'listener', { maxAttempts: 1 }, () => assert.fail()).worker.on('failed', async () => assert.fail())
+    await until(t, () => log.mock.callCount() > 0)
   })
 
   test('the context of a job does not reach the next', async t => {
