@@ -57,20 +57,17 @@ export class Bulk {
 
   async #fill<T>(jobs: Iterable<T> | AsyncIterable<T>, commandOf: (job: T) => Command): Promise<void> {
     try {
-      for await (const job of jobs) {
-        const add = encode(commandOf(job))
-        this.#waitingSize += add.length
-        if (this.#waiting.push(add) === 1) {
-          this.#filled.resolve()
+      if (Symbol.asyncIterator in jobs) {
+        for await (const job of jobs) {
+          if (!this.#push(commandOf(job)) && !await this.#awaitSpace()) {
+            break
+          }
         }
-        while (!this.#ended && (this.#waiting.length >= MAX_BATCH || this.#waitingSize >= MAX_BATCH_SIZE)) {
-          this.#taken = deferred()
-          await this.#taken.promise
-          await nextTurn()
-          await nextTurn() // by now the batch is written, so the server works while this loop does
-        }
-        if (this.#ended) {
-          break
+      } else {
+        for (const job of jobs) { // for await would cost several promises per job
+          if (!this.#push(commandOf(job)) && !await this.#awaitSpace()) {
+            break
+          }
         }
       }
     } catch (cause) {
@@ -78,6 +75,31 @@ export class Bulk {
     }
     this.#ended = true
     this.#filled.resolve()
+  }
+
+  get #full(): boolean {
+    return this.#waiting.length >= MAX_BATCH || this.#waitingSize >= MAX_BATCH_SIZE
+  }
+
+  /** Returns whether another job can follow at once. */
+  #push(command: Command): boolean {
+    const add = encode(command)
+    this.#waitingSize += add.length
+    if (this.#waiting.push(add) === 1) {
+      this.#filled.resolve()
+    }
+    return !this.#ended && !this.#full
+  }
+
+  /** Returns false if the call has failed. */
+  async #awaitSpace(): Promise<boolean> {
+    while (!this.#ended && this.#full) {
+      this.#taken = deferred()
+      await this.#taken.promise
+      await nextTurn()
+      await nextTurn() // by now the batch is written, so the server works while the next is encoded
+    }
+    return !this.#ended
   }
 
   async #sendAll(): Promise<void> {
