@@ -218,7 +218,7 @@ func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic 
 	if !has.idempotent || b.Remember <= 0 {
 		return nil
 	}
-	set := []any{"XCFGSET", topic, "IDMP-DURATION", int64(b.Remember / time.Second), "IDMP-MAXSIZE", has.maxIDMPSize}
+	set := []any{"XCFGSET", topic, "IDMP-DURATION", max(int64(b.Remember/time.Second), 1), "IDMP-MAXSIZE", has.maxIDMPSize}
 	if l.sharded() {
 		return b.client.Do(ctx, set...).Err()
 	}

@@ -206,6 +206,8 @@ func TestReleaseLeavesTheMessageOfAnotherMember(t *testing.T) {
 	j.do("XCLAIM", "jobs", "g", "other", 0, id)
 	must.OK(t, source.Release(t.Context(), held...))
 	j.await(id, func(job messaging.Job) bool { return job.Consumer == "other" })
+	j.do("XGROUP", "DESTROY", "jobs", "g")
+	must.OK(t, source.Bury(t.Context(), held[0], errors.New("boom"))) // an error would be retried for ever
 }
 
 func TestOnlyAnUnreportedFailureMakesASuspect(t *testing.T) {
@@ -232,6 +234,7 @@ func TestLimitsAndConsumerIdleSurviveASecondMember(t *testing.T) {
 	for _, shards := range []int{0, 2} {
 		b := mustOpen(t, url)
 		b.Shards, b.MaxAge, b.MaxBytes, b.Refuse, b.RefuseBytes = shards, time.Microsecond, 7000, 8, 9000
+		b.Remember = time.Millisecond
 		j := newJobs(t, b, fmt.Sprint("jobs", shards))
 		j.subscribe()
 		j.subscribe()

@@ -191,6 +191,9 @@ func (m *member) stillHeld(ctx context.Context, ds ...*messaging.Delivery) ([]*m
 		return ds, nil
 	}
 	lost, err := m.Renew(ctx, ds...)
+	if redis.HasErrorPrefix(err, "NOGROUP") {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -203,9 +206,6 @@ func (m *member) stillHeld(ctx context.Context, ds ...*messaging.Delivery) ([]*m
 func (m *member) Release(ctx context.Context, ds ...*messaging.Delivery) error {
 	defer m.released.Store(true)
 	ds, err := m.stillHeld(ctx, ds...)
-	if redis.HasErrorPrefix(err, "NOGROUP") {
-		return nil
-	}
 	if err != nil {
 		return err
 	}
