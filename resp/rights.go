@@ -1,9 +1,11 @@
 package resp
 
 import (
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -31,7 +33,12 @@ func (sl *slot) Refused() []byte {
 		return nil
 	}
 	var keys commands.Keys // sl.keys belongs to the goroutine that runs the request
-	d := user.Refuses(sl.command, sl.args, &keys, s.server.node, db)
+	args := sl.args
+	if name := topic.NameOf(args[1]); len(name) != len(args[1]) { // the router has put in a shard's key
+		args = slices.Clone(args)
+		args[1] = name
+	}
+	d := user.Refuses(sl.command, args, &keys, s.server.node, db)
 	if d == nil {
 		return nil
 	}

@@ -161,6 +161,15 @@ func TestManyWaitsShareASmallPoolThroughARestart(t *testing.T) {
 	j.wantResult(name, "late")
 }
 
+func TestRestrictedUserWaitsForAJobOfATopic(t *testing.T) {
+	t.Parallel()
+	b := openAs(t, millracetest.Run(t).URL(), "~jobs ~{jobs}.dead +@stream +@connection")
+	b.Shards = 2
+	j := newJobs(t, b, "jobs")
+	j.subscribe()
+	j.do("XQ.JOB", "jobs", "g", j.add("", ""), "BLOCK", 20)
+}
+
 func TestRejectedResultsAreDropped(t *testing.T) {
 	t.Parallel()
 	j := newJobs(t, mustOpen(t, millracetest.Run(t).URL()), "jobs")
