@@ -16,10 +16,12 @@ const (
 	maxProgress  = 1 << 10
 )
 
-// attempt is one call of a handler. It is a value of the handler's context.
+// attempt is one call of a handler. It is also the handler's context, which saves an allocation.
 type attempt struct {
+	context.Context
 	session *session
 	flight  *flight
+	message Message
 
 	mu     sync.Mutex // covers the fields below
 	ended  bool       // the session has been sent the outcome
@@ -27,6 +29,14 @@ type attempt struct {
 }
 
 type attemptKey struct{}
+
+// Value implements context.Context.
+func (a *attempt) Value(key any) any {
+	if key == (attemptKey{}) {
+		return a
+	}
+	return a.Context.Value(key)
+}
 
 func withoutAttempt(ctx context.Context) context.Context {
 	return context.WithValue(ctx, attemptKey{}, nil)
@@ -77,19 +87,16 @@ func (s *session) launch(f *flight) {
 		m.Headers = maps.Clone(m.Headers)
 		delete(m.Headers, headerRedrive)
 	}
-	ctx, cancel := context.WithCancelCause(s.base)
-	f.cancel = cancel
-	go func() {
-		defer cancel(nil)
-		a := &attempt{session: s, flight: f}
-		a.run(context.WithValue(ctx, attemptKey{}, a), m)
-	}()
+	a := &attempt{session: s, flight: f, message: m}
+	a.Context, f.cancel = context.WithCancelCause(s.base)
+	go a.run(f.cancel)
 }
 
 var errGoexit = errors.New("the handler called runtime.Goexit")
 
 // run calls the handler. A panic becomes an error with the stack.
-func (a *attempt) run(ctx context.Context, m Message) {
+func (a *attempt) run(cancel context.CancelCauseFunc) {
+	defer cancel(nil)
 	err := errGoexit
 	defer func() {
 		if v := recover(); v != nil {
@@ -98,20 +105,20 @@ func (a *attempt) run(ctx context.Context, m Message) {
 		a.end(result{err: err})
 	}()
 	if a.session.Timeout > 0 {
-		err = a.handleWithin(ctx, m, a.session.Timeout)
+		err = a.handleWithin(a.session.Timeout)
 	} else {
-		err = a.session.Handler(ctx, m)
+		err = a.session.Handler(a, a.message)
 	}
 }
 
-func (a *attempt) handleWithin(ctx context.Context, m Message, timeout time.Duration) error {
+func (a *attempt) handleWithin(timeout time.Duration) error {
 	cause := fmt.Errorf("%w after %v", ErrTimeout, timeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, cause)
+	ctx, cancel := context.WithTimeoutCause(a, timeout, cause)
 	defer cancel()
 	limit := max(timeout, timeout+timeoutGrace) // the sum can overflow
 	watchdog := time.AfterFunc(limit, func() { a.end(result{err: cause, stuck: true}) })
 	defer watchdog.Stop()
-	err := a.session.Handler(ctx, m)
+	err := a.session.Handler(ctx, a.message)
 	if err != nil && context.Cause(ctx) == cause && !errors.Is(err, cause) {
 		return fmt.Errorf("%w: %w", cause, err)
 	}

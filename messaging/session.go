@@ -81,25 +81,24 @@ func (s *session) run(ctx context.Context) error {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	stop := ctx.Done()
-	drainTimer := time.NewTimer(time.Hour) // the drain timeout
-	drainTimer.Stop()
-	defer drainTimer.Stop()
+	var drainTimeout <-chan time.Time
 	drained := false // the drain timeout has expired
 	end := func() {
 		stop = nil
 		s.drain()
-		drainTimer.Reset(s.Drain)
+		drainTimeout = time.After(s.Drain)
 	}
 	for {
 		if s.stuck.count == s.Concurrency && !s.stopping && time.Since(s.stuck.since) >= maxStuck {
 			s.fatal = ErrStuck
 			end()
 		}
-		s.dispatch(time.Now())
+		now := time.Now()
+		s.dispatch(now)
 		if s.stopping && s.idle() {
 			return errors.Join(s.fatal, s.source.Close())
 		}
-		timer.Reset(s.next(time.Now()))
+		timer.Reset(s.next(now))
 		select {
 		case <-stop:
 			end()
@@ -120,13 +119,13 @@ func (s *session) run(ctx context.Context) error {
 			s.finishOp(o, time.Now())
 		case <-s.reports.added:
 		case <-timer.C:
-		case <-drainTimer.C:
+		case <-drainTimeout:
 			if drained {
 				return errors.Join(s.fatal, fmt.Errorf("%w: %d still running, %d unacknowledged", ErrDrain, s.running, len(s.outcomes.acks)), s.source.Close())
 			}
 			drained = true
 			s.cancelHandlers(ErrDrain)
-			drainTimer.Reset(time.Second)
+			drainTimeout = time.After(time.Second)
 		}
 	}
 }

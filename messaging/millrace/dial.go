@@ -2,6 +2,8 @@ package millrace
 
 import (
 	"context"
+	"crypto/x509"
+	"errors"
 	"net"
 	"time"
 
@@ -45,6 +47,13 @@ func (quietDial) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return 
 
 func (quietDial) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return next
+}
+
+// isRejectedCertificate reports whether a dial has failed to verify the server. go-redis removes the
+// tls.CertificateVerificationError that wraps these errors.
+func isRejectedCertificate(err error) bool {
+	return err != nil && (errors.As(err, new(x509.HostnameError)) || errors.As(err, new(x509.UnknownAuthorityError)) ||
+		errors.As(err, new(x509.CertificateInvalidError)))
 }
 
 // unconnected is a net.Conn that returns the error of its dial.

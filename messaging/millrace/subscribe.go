@@ -3,8 +3,6 @@ package millrace
 import (
 	"context"
 	"crypto/rand"
-	"crypto/tls"
-	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -20,7 +18,7 @@ import (
 // Subscribe implements messaging.Broker.
 func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
 	has, err := b.capabilities(ctx)
-	if _, rejected := errors.AsType[*tls.CertificateVerificationError](err); rejected {
+	if isRejectedCertificate(err) {
 		return nil, messaging.Permanent(err)
 	}
 	if err != nil {
