@@ -1,6 +1,7 @@
 // Package workers runs one list of scenarios against every worker: the Node package, the Python
-// package with plain and with async handlers, and millrace consume --exec. Each scenario runs on a
-// stream and on a topic, with real server processes. The package has only tests.
+// package with plain and with async handlers, the Go library, and millrace consume --exec. Each
+// scenario runs on a stream and on a topic, with real server processes.
+// The package has only tests.
 //
 // The suite quick runs only millrace consume, and needs only Go. The gate adds the packages, if
 // clients/install has installed their tools: each runs its own tests. There every worker runs one
@@ -9,7 +10,8 @@
 //
 // # Driver protocol
 //
-// Each package has a driver: clients/node/test/driver.mjs and clients/python/tests/driver.py. For
+// Each package has a driver: clients/node/test/driver.mjs and clients/python/tests/driver.py. The
+// test binary is the driver of the Go library, without the settings that its scenarios omit. For
 // millrace consume, flags and testdata/handler.sh take its place. A driver's arguments are a mode
 // and a JSON object, the type settings. Durations are in milliseconds.
 //

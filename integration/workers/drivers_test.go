@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,6 +26,12 @@ const (
 )
 
 func TestMain(m *testing.M) {
+	if len(os.Args) == 4 && os.Args[1] == goDriverArgument {
+		if err := runGoDriver(os.Args[2], os.Args[3]); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
 	waittest.RaiseParallelism()
 	os.Exit(node.Tests{M: m}.Run())
 }
@@ -86,10 +93,13 @@ var (
 	nodeJS      = driver{name: "node", program: nodeDriver}
 	pythonPlain = driver{name: "python", program: pythonDriver, handler: "plain"}
 	pythonAsync = driver{name: "python-async", program: pythonDriver, handler: "async"}
+	goLibrary   = driver{name: "go", program: goDriver}
 	drivers     = []driver{consume, nodeJS, pythonPlain, pythonAsync}
 )
 
 func (d driver) isPackage() bool { return d.program != nil }
+
+func (d driver) isGo() bool { return d.name == "go" }
 
 // command returns the command for the mode "work" or "add".
 func (d driver) command(t *testing.T, mode string, s settings) *exec.Cmd {
@@ -133,6 +143,13 @@ func jsonOf(t *testing.T, value any) string {
 
 // errorsPage has the table against which the packages test their lists of error codes.
 const errorsPage = "../../docs/reference/errors.md"
+
+func goDriver(t *testing.T) []string {
+	suite.Heavy(t, suite.Gate, "the library has tests of its own")
+	self, err := os.Executable()
+	must.OK(t, err)
+	return []string{self, goDriverArgument}
+}
 
 func nodeDriver(t *testing.T) []string {
 	suite.Heavy(t, suite.Gate, "needs Node.js; millrace consume runs the same scenarios")

@@ -19,7 +19,7 @@ var jobScenarios = []scenario{
 	{name: "timeout", run: func(q *queue) { timeOut(q, "wait") }},
 	{name: "timeout is ignored", run: func(q *queue) { timeOut(q, "stubborn") }},
 	{name: "add many, every and counts", run: addManyAndCount, packagesOnly: true},
-	{name: "options for rules and retention", run: ruleOptions, packagesOnly: true},
+	{name: "options for rules and retention", run: ruleOptions, packagesOnly: true, notInGo: "its producers set the retention"},
 }
 
 // call returns the result of one request.
@@ -84,6 +84,7 @@ func resultTooLarge(q *queue) {
 func resultNotPermitted(q *queue) {
 	q.settings.HistoryMs = neverMs
 	logInAsReleasedWorker(q)
+	q.do("ACL", "SETUSER", "worker-"+q.settings.Stream, "-xq.ack") // the Go library has all of @stream
 	q.add("a", "result", "text", "x")
 	q.add("b", "result", "text", "x")
 	w := q.start()
@@ -194,7 +195,12 @@ func TestWorkersOnAReleasedServer(t *testing.T) {
 	chosen := slices.DeleteFunc(slices.Concat(scenarios, faultScenarios), func(s scenario) bool {
 		return !s.quick && !strings.HasPrefix(s.name, "crash")
 	})
-	runScenariosOn(t, p.Addr, drivers, append(chosen, scenario{name: "history needs a newer server", run: historyIsRejected}))
+	for i := range chosen {
+		if chosen[i].name == "documented rights" {
+			chosen[i].notInGo = "expectHeartbeats needs a history"
+		}
+	}
+	runScenariosOn(t, p.Addr, append(drivers, goLibrary), append(chosen, scenario{name: "history needs a newer server", run: historyIsRejected}))
 }
 
 func historyIsRejected(q *queue) {

@@ -64,6 +64,9 @@ func newQueue(t *testing.T, d driver, kind, addr string) *queue {
 func (q *queue) add(n, do string, fields ...any) (id string) {
 	q.t.Helper()
 	args := []any{"XADD", q.settings.Stream, "*", "n", n, "customer", n[:1], "do", do, "file", filepath.Join(q.dir, n)}
+	if q.driver.isGo() && (q.settings.OrderBy != "" || q.settings.Exclusive) { // it orders by this field
+		args = append(args, "key", n[:1])
+	}
 	return q.do(append(args, fields...)...).(string)
 }
 

@@ -21,15 +21,16 @@ type scenario struct {
 	failover     *failover // replaces run, and has a cluster of its own
 	quick        bool      // a plain go test runs it
 	packagesOnly bool      // the command line lacks the feature
+	notInGo      string    // why it does not apply to the Go library
 }
 
 var scenarios = []scenario{
 	{name: "long job runs once", run: longJob, quick: true},
 	{name: "heartbeats cover a batch", run: longBatch},
-	{name: "reads only what it can start", run: readsOnlyForFreeSlots, quick: true},
+	{name: "reads only what it can start", run: readsOnlyForFreeSlots, quick: true, notInGo: "it prefetches"},
 	{name: "retry", run: retry, quick: true},
 	{name: "permanent failure", run: permanentFailure},
-	{name: "retry after", run: retryAfter, packagesOnly: true},
+	{name: "retry after", run: retryAfter, packagesOnly: true, notInGo: "it has only its backoff"},
 	{name: "poison job", run: poisonJob},
 	{name: "lost job is cancelled", run: lostJob},
 	{name: "ORDERBY", run: orderBy},
@@ -37,10 +38,10 @@ var scenarios = []scenario{
 	{name: "EXCLUSIVE", run: exclusive},
 	{name: "SIGTERM drains", run: drain},
 	{name: "SIGTERM releases a cancelled job", run: drainCancels, quick: true},
-	{name: "second signal ends the drain", run: secondSignal},
+	{name: "second signal ends the drain", run: secondSignal, notInGo: "the program handles signals"},
 	{name: "SIGTERM leaves a stubborn job", run: drainLeavesStubbornJob, packagesOnly: true},
 	{name: "worker is killed", run: killedWorker},
-	{name: "settings of the operator are kept", run: operatorSettings},
+	{name: "settings of the operator are kept", run: operatorSettings, notInGo: "it replaces them"},
 	{name: "documented rights", run: documentedRights, quick: true},
 	{name: "add with ID, delay and cron", run: addOptions, quick: true, packagesOnly: true},
 	{name: "failover by URL, leader is killed", failover: &failover{}},
@@ -49,10 +50,12 @@ var scenarios = []scenario{
 	{name: "failover by Sentinel, master is frozen", failover: &failover{sentinel: true, freeze: true}},
 }
 
+const failovers = 4 // the last of the scenarios above
+
 func TestWorkerScenarios(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "the workers are other processes")
 	t.Parallel()
-	runScenarios(t, drivers, slices.Concat(scenarios, faultScenarios, jobScenarios))
+	runScenarios(t, append(drivers, goLibrary), slices.Concat(scenarios, faultScenarios, jobScenarios))
 }
 
 func runScenarios(t *testing.T, drivers []driver, scenarios []scenario) {
@@ -62,7 +65,7 @@ func runScenarios(t *testing.T, drivers []driver, scenarios []scenario) {
 func runScenariosOn(t *testing.T, addr string, drivers []driver, scenarios []scenario) {
 	for i, s := range scenarios {
 		for j, d := range drivers {
-			if s.packagesOnly && !d.isPackage() {
+			if s.packagesOnly && !d.isPackage() || s.notInGo != "" && d.isGo() {
 				continue
 			}
 			for k, kind := range kinds {
@@ -73,7 +76,7 @@ func runScenariosOn(t *testing.T, addr string, drivers []driver, scenarios []sce
 					if (i+j/2+k)%2 == 1 && (d.isPackage() || !s.quick) {
 						suite.Heavy(t, suite.Trials, "the gate runs it on the other kind of queue")
 					}
-					if s.failover != nil && i%len(drivers) != j {
+					if s.failover != nil && i%failovers != j%failovers {
 						suite.Heavy(t, suite.Trials, "the gate runs this failover with another worker, and this worker in another failover")
 					}
 					if d.isPackage() {
@@ -182,7 +185,15 @@ func poisonJob(q *queue) {
 	q.wantDeadLetter(map[string]string{"n": "a", "dead-reason": "deliveries"})
 }
 
+// expectHeartbeats makes the Go library renew every 2 s, as the other workers do.
+func expectHeartbeats(q *queue) {
+	if q.driver.isGo() {
+		q.settings.HistoryMs = neverMs
+	}
+}
+
 func lostJob(q *queue) {
+	expectHeartbeats(q)
 	id := q.add("a", "wait")
 	w := q.start()
 	q.awaitEvent("START a 1")
@@ -350,6 +361,9 @@ func logIn(q *queue, role string) {
 }
 
 func logInWith(q *queue, role, rules string) {
+	if q.driver.isGo() {
+		rules = releasedGo
+	}
 	user := role + "-" + q.settings.Stream
 	args := []any{"ACL", "SETUSER", user}
 	for rule := range strings.FieldsSeq(rules) {
@@ -361,6 +375,7 @@ func logInWith(q *queue, role, rules string) {
 
 // The rights in the manual of 0.5.0, which must remain sufficient.
 const (
+	releasedGo       = "~jobs ~{jobs}.dead +@stream +@transaction +@connection -@dangerous"
 	releasedProducer = "~jobs +xadd +xq.schedule +xq.cancel"
 	releasedWorker   = "~jobs %W~{jobs}.dead +xreadgroup +xack +xpending +xq.nack +xq.touch +xq.info +xgroup|create +xgroup|delconsumer +xq.alter"
 )
@@ -377,6 +392,7 @@ func logInAsReleasedWorker(q *queue) {
 
 // documentedRights makes a worker send each command that needs no new option. addOptions does so for a producer.
 func documentedRights(q *queue) {
+	expectHeartbeats(q)
 	q.settings.MaxAttempts = 1
 	logInAsReleasedWorker(q)
 	w := q.start()
