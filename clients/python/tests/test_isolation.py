@@ -5,6 +5,7 @@ import asyncio
 from fixtures import Case, db, until
 
 from millrace._gate import gate
+from millrace._group import Group
 
 
 def add_suspect(stream, n):
@@ -64,3 +65,19 @@ class IsolationTest(Case):
         first.set()
         await self.started("second")
         self.assertEqual(self.neighbors["second"], {"long"})
+
+    async def test_suspect_that_keeps_losing_its_turn_is_held(self):
+        """As in a fair queue, the read after each drain misses the suspect."""
+
+        async def read(group, count):
+            return await real_read(group, count) if count > 1 else await asyncio.sleep(0.01, [])
+
+        real_read = Group.read
+        self.patch("_group.Group.read", read)
+        self.patch("_isolation.PATIENCE", 0.05)
+        db.xadd(self.other, {"n": "long"})
+        self.work(self.handle, self.other, concurrency=2)
+        await self.started("long")
+        add_suspect(self.name, "suspect")
+        self.work(self.handle, concurrency=2)
+        await self.started("suspect")

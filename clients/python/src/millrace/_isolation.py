@@ -7,6 +7,7 @@ wait ends after PATIENCE. Two suspects never run together.
 
 import asyncio
 import time
+from collections import Counter
 
 import redis
 
@@ -18,6 +19,8 @@ from ._leases import Lease
 
 PATIENCE = 30.0
 POLL_INTERVAL = 0.05  # the workers of a process share no event loop
+MAX_RELEASES = 3
+MAX_COUNTED = 1000
 POSTPONE_MS = 1000
 ASK_AGAIN_AFTER = 300.0
 
@@ -33,6 +36,7 @@ class Isolation:
         self._is_reading = False
         self._drain_ends = 0.0
         self._may_ask_at = 0.0
+        self._releases: Counter[str] = Counter()
 
     def is_idle(self) -> bool:
         return not self._is_reading and self._lanes.busy == 0
@@ -61,7 +65,7 @@ class Isolation:
         elif self._close_gate():
             self._is_reading = False
             heads = [lane[0] for lane in lanes if lane[0] in suspects]
-            chosen = heads[0] if heads and self._is_drained() else None
+            chosen = heads[0] if heads and (self._is_drained() or self._is_starving(heads[0])) else None
             await self._lanes.release([lease for lease in leases if lease is not chosen])
             if chosen is not None:
                 await self._run_alone(chosen)
@@ -85,7 +89,16 @@ class Isolation:
     def _is_drained(self) -> bool:
         return gate.is_quiet() or time.monotonic() >= self._drain_ends
 
+    def _is_starving(self, suspect: Lease) -> bool:
+        """Counts a release. In a fair queue or a topic each costs the suspect its turn, so in the end it is held."""
+        if len(self._releases) >= MAX_COUNTED:
+            self._releases.clear()
+        self._releases[suspect.job.id] += 1
+        return self._releases[suspect.job.id] > MAX_RELEASES
+
     async def _run_alone(self, suspect: Lease) -> None:
+        while not self._is_drained() and not self._lanes.stopping:  # noqa: ASYNC110
+            await asyncio.sleep(POLL_INTERVAL)
         self._drain_ends = min(self._drain_ends, time.monotonic())
         gate.close(self, PATIENCE)
         await asyncio.wait(self._lanes.start([[suspect]], owns_gate=True))
