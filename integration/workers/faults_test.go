@@ -15,6 +15,7 @@ import (
 var faultScenarios = []scenario{
 	{name: "crash spares the other jobs", run: func(q *queue) { crashAmongGoodJobs(q, 3, func(*queue) {}) }},
 	{name: "crash spares them with released rights", run: func(q *queue) { crashAmongGoodJobs(q, 2, logInAsReleasedWorker) }},
+	{name: "crash starves no job of a fair queue", run: suspectInFairQueue},
 	{name: "failures keep the concurrency", run: failuresKeepConcurrency},
 	{name: "slow link", run: slowLink},
 	{name: "node loses its quorum", run: lostQuorum},
@@ -41,6 +42,27 @@ func crashAmongGoodJobs(q *queue, attempts int, logIn func(*queue)) {
 	q.awaitCounts(counts{"lag": 0, "pending": 0})
 	q.wantDeadLetter(map[string]string{"n": "X"})
 	q.wantCounts(counts{"acked": 9})
+}
+
+// A last attempt that is released, so that it can run alone, loses its turn to the other customers.
+func suspectInFairQueue(q *queue) {
+	stream := q.settings.Stream
+	q.settings.MaxAttempts, q.settings.Concurrency, q.settings.FairBy = 2, 2, "customer"
+	q.do("XGROUP", "CREATE", stream, group, 0, "MKSTREAM")
+	q.do("XQ.SET", stream, "GROUP", group, "ACKWAIT", neverMs, "FAIRBY", "customer")
+	q.add("a", "ok")
+	q.do("XREADGROUP", "GROUP", group, "crashed", "STREAMS", stream, ">")
+	for i := range 200 {
+		q.add(fmt.Sprint([]string{"b", "c"}[i%2], i), "sleep", "ms", 100+i%3*100)
+	}
+	q.start()
+	q.awaitStarts(2)
+	q.do("XGROUP", "DELCONSUMER", stream, group, "crashed")
+	before := len(q.awaitStarts(0))
+	q.awaitEvent("END a")
+	if n := slices.Index(q.awaitStarts(0), "a") - before; n > 150 {
+		q.t.Errorf("%d jobs have overtaken the last attempt", n)
+	}
 }
 
 func failuresKeepConcurrency(q *queue) {

@@ -8,7 +8,7 @@
 //  1. A job is acknowledged only after its handler has succeeded.
 //  2. A read asks only for as many jobs as one idle slot processes, in order.
 //  3. Heartbeats cover every job from its delivery until its handler has ended.
-//  4. A suspect, which is a last attempt that may follow a crash, never waits in the worker. No job starts while it runs.
+//  4. No job starts while a suspect runs, which is a last attempt that may follow a crash.
 //
 // Imported by cmd/millrace.
 package consume

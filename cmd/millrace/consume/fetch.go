@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/streams"
 )
 
 const (
@@ -25,7 +27,7 @@ func (w *worker) fetch(ctx context.Context, start func(entries []client.Entry, d
 	if err := w.giveBackUnheld(ctx, &Failure{Text: errorRestarted}); err != nil && !errcode.Is(err, errcode.NoPerm) {
 		return err
 	}
-	madeWay := false
+	madeWay, released := false, releases{}
 	for left := cmp.Or(w.Count, math.MaxInt); left > 0; {
 		weight := int64(1)
 		if w.rules.Load().sequential {
@@ -48,12 +50,16 @@ func (w *worker) fetch(ctx context.Context, start func(entries []client.Entry, d
 			return err
 		}
 		suspect := w.isSuspect(ctx, entries)
-		madeWay = suspect && !madeWay && len(w.heldJobs()) > 0
-		if madeWay {
-			slots.Release(weight)
-			if err := w.makeWay(ctx, &entries[0], slots); err != nil {
+		crowded := suspect && !madeWay && len(w.heldJobs()) > 0
+		// A crash would use up the last attempt of a suspect that waits here.
+		madeWay = crowded && released.add(entries[0].ID)
+		drain := func() { awaitFree(ctx, slots, int64(w.Concurrency)-weight) }
+		if madeWay || crowded && !w.holdDuring(entries, drain) {
+			if err := w.protocol().giveBack(ctx, &entries[0], nil); err != nil {
 				return err
 			}
+			drain()
+			slots.Release(weight)
 			continue
 		}
 		left -= len(entries)
@@ -85,15 +91,32 @@ func (w *worker) isSuspect(ctx context.Context, entries []client.Entry) bool {
 	return !j.FailureReported()
 }
 
-// makeWay waits for the running jobs. It releases the suspect first, because a crash would use up its last attempt.
-func (w *worker) makeWay(ctx context.Context, suspect *client.Entry, slots *semaphore.Weighted) error {
-	if err := w.protocol().giveBack(ctx, suspect, nil); err != nil {
-		return err
-	}
+// holdDuring keeps jobs by heartbeats while wait runs, and reports whether the worker still owns them.
+func (w *worker) holdDuring(entries []client.Entry, wait func()) bool {
+	var lost atomic.Bool
+	defer w.forget(w.hold(entries, func(error) { lost.Store(true) }))
+	wait()
+	return !lost.Load()
+}
+
+// awaitFree waits until n slots are free, or for isolateWithin.
+func awaitFree(ctx context.Context, slots *semaphore.Weighted, n int64) {
 	ctx, cancel := context.WithTimeout(ctx, isolateWithin)
 	defer cancel()
-	if all := int64(w.Concurrency); slots.Acquire(ctx, all) == nil {
-		slots.Release(all)
+	if slots.Acquire(ctx, n) == nil {
+		slots.Release(n)
 	}
-	return nil
+}
+
+// releases counts how often suspects were released. In a fair queue or a topic they lose their turn that way, and could starve.
+type releases map[streams.ID]int
+
+// add reports whether a suspect may be released once more.
+func (r releases) add(id streams.ID) bool {
+	const perJob, remembered = 3, 1000
+	if len(r) >= remembered {
+		clear(r)
+	}
+	r[id]++
+	return r[id] <= perJob
 }
