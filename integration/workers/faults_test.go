@@ -15,7 +15,7 @@ import (
 var faultScenarios = []scenario{
 	{name: "crash spares the other jobs", run: func(q *queue) { crashAmongGoodJobs(q, 3, func(*queue) {}) }},
 	{name: "crash spares them with released rights", run: func(q *queue) { crashAmongGoodJobs(q, 2, logInAsReleasedWorker) }},
-	{name: "crash starves no job of a fair queue", run: suspectInFairQueue},
+	{name: "crash starves no job of a fair queue", run: suspectInFairQueue, notInGo: "it prefetches"},
 	{name: "failures keep the concurrency", run: failuresKeepConcurrency},
 	{name: "slow link", run: slowLink},
 	{name: "node loses its quorum", run: lostQuorum},

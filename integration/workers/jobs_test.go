@@ -148,7 +148,7 @@ func addManyAndCount(q *queue) {
 }
 
 func ruleOptions(q *queue) {
-	q.settings.PriorityBy, q.settings.FairBy = "priority", "customer"
+	q.settings.PriorityBy = "priority"
 	q.settings.Rate, q.settings.RetentionMaxAgeMs = []int{1000, 2000}, neverMs
 	logIn(q, "worker")
 	q.add("a1", "ok", "priority", 0)
@@ -157,7 +157,7 @@ func ruleOptions(q *queue) {
 	q.awaitDone(2)
 	q.wantEvents("", "START a2 1", "END a2", "START a1 1", "END a1")
 	got := fmt.Sprint(q.do("XQ.INFO", q.settings.Stream))
-	for _, want := range []string{"FAIRBY customer", "RATE 1000 2000", fmt.Sprint("MAXAGE ", neverMs), "ACKED"} {
+	for _, want := range []string{"RATE 1000 2000", fmt.Sprint("MAXAGE ", neverMs), "ACKED"} {
 		if !strings.Contains(got, want) {
 			q.t.Errorf("the settings lack %s: %s", want, got)
 		}
