@@ -94,7 +94,7 @@ export class Link {
 
   /** Whether a reply is arriving. */
   get receiving(): boolean {
-    return this.#failure === undefined && this.#decoder.incomplete
+    return this.#sent.first !== undefined && this.#decoder.incomplete
   }
 
   /** Resolves soon after the link has become unusable. */

@@ -1,13 +1,11 @@
-// The Redis protocol, version 2.
+// The Redis protocol, version 2. node-redis does not export its decoder, so its version is pinned.
+import { Decoder as ReplyDecoder, RESP_TYPES } from '@redis/client/dist/lib/RESP/decoder.js'
+
+export { ErrorReply } from '@redis/client/dist/lib/errors.js'
 
 export type Command = (string | Buffer)[]
 
-/** An error reply of the server. */
-export class ErrorReply extends Error {}
-
-const LF = 10
-const ZERO = 48
-const MAX_LINE = 1 << 20
+const STRINGS_AS_BYTES = { [RESP_TYPES.BLOB_STRING]: Buffer }
 
 /** Returns the command as it is sent: as text, unless it contains bytes. */
 export function encode(command: Command): string | Buffer {
@@ -33,102 +31,26 @@ export function join(parts: (string | Buffer)[]): Buffer {
 
 /** Decodes replies that arrive in any pieces. Bulk strings stay bytes. */
 export class Decoder {
-  readonly #emit: (reply: unknown) => void
-  readonly #arrays: { elements: unknown[], length: number }[] = [] // incomplete, outermost first
-  #pieces: Buffer[] = [] // of an incomplete value
-  #missing = 0 // bytes of that value, so that a large one is copied only once
+  /** Whether bytes have arrived since the last reply. */
+  incomplete = false
+  readonly #decoder: ReplyDecoder
 
   constructor(emit: (reply: unknown) => void) {
-    this.#emit = emit
-  }
-
-  /** Whether a reply has begun, and not ended. */
-  get incomplete(): boolean {
-    return this.#pieces.length > 0 || this.#arrays.length > 0
+    const onReply = (reply: unknown) => {
+      this.incomplete = false
+      emit(reply)
+    }
+    this.#decoder = new ReplyDecoder({ onReply, onErrorReply: onReply, onPush: onReply, getTypeMapping: () => STRINGS_AS_BYTES })
   }
 
   /** Emits the replies that these bytes complete. Throws if they violate the protocol. */
   write(piece: Buffer): void {
-    this.#pieces.push(piece)
-    this.#missing -= piece.length
-    if (this.#missing > 0) {
-      return
+    this.incomplete = true
+    try {
+      this.#decoder.write(piece)
+    } catch (cause) {
+      throw new Error('the reply is not in the Redis protocol; check the port', { cause })
     }
-    const bytes = this.#pieces.length === 1 ? piece : Buffer.concat(this.#pieces)
-    this.#pieces = []
-    for (let at = 0; at < bytes.length;) {
-      const end = this.#decode(bytes, at)
-      if (end > bytes.length) {
-        this.#pieces = [bytes.subarray(at)]
-        this.#missing = end - bytes.length
-      }
-      at = end
-    }
-  }
-
-  /** Returns the end of the value at a position, which is beyond the bytes if it is incomplete. */
-  #decode(bytes: Buffer, at: number): number {
-    let next = at + 1
-    while (next <= bytes.length && bytes[next - 1] !== LF) { // on short lines, faster than indexOf
-      next++
-    }
-    if (next > bytes.length) {
-      checkProtocol(bytes.length - at < MAX_LINE)
-      return next
-    }
-    const type = String.fromCharCode(bytes[at])
-    if (type === '+' || type === '-') {
-      const line = bytes.toString('utf8', at + 1, next - 2)
-      this.#add(type === '+' ? line : new ErrorReply(line))
-      return next
-    }
-    const number = parseNumber(bytes, at + 1, next - 2)
-    checkProtocol(':*$'.includes(type) && Number.isInteger(number))
-    if (type === ':') {
-      this.#add(number)
-    } else if (number < 0) {
-      this.#add(null)
-    } else if (type === '$') {
-      const end = next + number + 2
-      if (end <= bytes.length) {
-        this.#add(bytes.subarray(next, next + number))
-      }
-      return end
-    } else if (number === 0) {
-      this.#add([])
-    } else {
-      this.#arrays.push({ elements: [], length: number })
-    }
-    return next
-  }
-
-  #add(value: unknown): void {
-    const array = this.#arrays.at(-1)
-    if (!array) {
-      this.#emit(value)
-    } else if (array.elements.push(value) === array.length) {
-      this.#arrays.pop()
-      this.#add(array.elements)
-    }
-  }
-}
-
-/** Avoids a string for each length. */
-function parseNumber(bytes: Buffer, start: number, end: number): number {
-  let number = 0
-  for (let at = start; at < end; at++) {
-    const digit = bytes[at] - ZERO
-    if (digit < 0 || digit > 9) {
-      return Number(bytes.toString('latin1', start, end))
-    }
-    number = number * 10 + digit
-  }
-  return number
-}
-
-function checkProtocol(valid: boolean): void {
-  if (!valid) {
-    throw new Error('the reply is not in the Redis protocol; check the port')
   }
 }
 

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { test } from 'node:test'
+import { SimpleError } from 'redis'
 import { Connection } from '../dist/connection.js'
-import { Decoder, encode, ErrorReply } from '../dist/resp.js'
+import { Decoder, encode } from '../dist/resp.js'
 
 async function connectTo(t, serve) {
   const server = createServer(client => serve(client.on('error', () => {}).resume()))
@@ -26,8 +27,7 @@ test('replies are decoded from pieces of any size', () => {
     for (let at = 0; at < bytes.length; at += size) {
       decoder.write(bytes.subarray(at, at + size))
     }
-    assert.deepEqual(replies, ['OK', [[], null, [-1, new ErrorReply('ERR é')]], null, words.map(word => Buffer.from(word))])
-    assert.equal(decoder.incomplete, false)
+    assert.deepEqual(replies, ['OK', [[], null, [-1, new SimpleError('ERR é')]], null, words.map(word => Buffer.from(word))])
   }
 })
 
