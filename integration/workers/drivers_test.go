@@ -59,6 +59,7 @@ type settings struct {
 	PriorityBy        string `json:"priorityBy,omitempty"`
 	FairBy            string `json:"fairBy,omitempty"`
 	Rate              []int  `json:"rate,omitempty"` // jobs, and ms
+	PerShard          bool   `json:"perShard,omitempty"`
 	RetentionMaxAgeMs int    `json:"retentionMaxAgeMs,omitempty"`
 	Telemetry         bool   `json:"telemetry,omitempty"`
 }

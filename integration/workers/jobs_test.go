@@ -148,7 +148,7 @@ func addManyAndCount(q *queue) {
 }
 
 func ruleOptions(q *queue) {
-	q.settings.PriorityBy = "priority"
+	q.settings.PriorityBy, q.settings.PerShard = "priority", true
 	q.settings.Rate, q.settings.RetentionMaxAgeMs = []int{1000, 2000}, neverMs
 	logIn(q, "worker")
 	q.add("a1", "ok", "priority", 0)

@@ -65,7 +65,7 @@ async function work(settings) {
   const worker = new Worker(settings.stream, handle, {
     ...commonOptions(settings),
     concurrency, maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy, rate,
-    perShard: rate !== undefined,
+    perShard: settings.perShard,
     history: settings.historyMs,
     timeout: settings.timeoutMs,
     retention: settings.retentionMaxAgeMs && { maxAge: settings.retentionMaxAgeMs },
