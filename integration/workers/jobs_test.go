@@ -16,6 +16,7 @@ var jobScenarios = []scenario{
 	{name: "result is too large", run: resultTooLarge, packagesOnly: true},
 	{name: "result is not permitted", run: resultNotPermitted, packagesOnly: true},
 	{name: "abort", run: abortJobs, packagesOnly: true},
+	{name: "abort after a redrive", run: abortRedriven, packagesOnly: true},
 	{name: "timeout", run: func(q *queue) { timeOut(q, "wait") }},
 	{name: "timeout is ignored", run: func(q *queue) { timeOut(q, "stubborn") }},
 	{name: "add many, every and counts", run: addManyAndCount, packagesOnly: true},
@@ -109,6 +110,18 @@ func abortJobs(q *queue) {
 	q.wantCalls("abort", last, "false", "abort", "later", "false")
 	q.wantEvents("", "START a1 1", "CANCELLED a1", "START a3 1", "END a3")
 	q.wantCounts(counts{"dead": 0, "pending": 0})
+}
+
+func abortRedriven(q *queue) {
+	stream := q.settings.Stream
+	q.settings.HistoryMs, q.settings.MaxAttempts = neverMs, 1
+	id := q.add("a", "fail")
+	w := q.start()
+	q.awaitDone(0)
+	w.stop()
+	q.do("XDEL", stream, id) // so the job gets a new ID
+	q.do("XQ.REDRIVE", "{"+stream+"}.dead", stream, group, "-", "+")
+	q.wantCalls("abort", id, "true", "counts", "", "0 0 0")
 }
 
 func timeOut(q *queue, do string) {

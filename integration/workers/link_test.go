@@ -27,9 +27,10 @@ type link struct {
 
 // connectThrough makes the next processes use a link.
 func (q *queue) connectThrough(l *link) {
+	t := q.t
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must.OK(q.t, err)
-	q.t.Cleanup(func() { listener.Close() })
+	must.OK(t, err)
+	t.Cleanup(func() { listener.Close() })
 	q.settings.URL = "redis://" + listener.Addr().String()
 	if l.tls != nil {
 		listener = tls.NewListener(listener, l.tls)

@@ -102,17 +102,20 @@ func (b *Broker) abortEntry(ctx context.Context, topic, id string) (bool, error)
 	return len(aborted) == 1 && aborted[0], err
 }
 
-// abortNamed removes a schedule, or else aborts the job that it has added.
+// abortNamed removes a schedule, or else aborts the job that a schedule or a redrive has added.
 func (b *Broker) abortNamed(ctx context.Context, topic, group, name string) (bool, error) {
 	removed, err := b.client.Do(ctx, "XQ.CANCEL", topic, name).Bool()
 	if err != nil || removed {
 		return removed, err
 	}
-	job, err := jobOf(b.client.Do(ctx, "XQ.JOB", topic, group, "NAME", name))
+	job, err := b.findJob(ctx, topic, group, name)
+	for job.RedrivenAs != "" {
+		job, err = b.findJob(ctx, topic, group, job.RedrivenAs)
+	}
 	switch {
 	case awaitsWorker(err):
 		return false, nil
-	case job.ID == "":
+	case job.ID == "" || job.ID == name:
 		return false, err
 	}
 	return b.abortEntry(ctx, topic, job.ID)

@@ -88,7 +88,8 @@ export class Lookups {
     if (job.state === 'done') {
       return job.result
     }
-    const unknown = 'it never existed, or has no record; a worker with the option history keeps finished jobs'
+    const unknown = 'the group has no record of it: the ID is wrong, its schedule was cancelled, ' +
+      'or it finished or became due outside the history (a worker option)'
     const reason = job.state === 'unknown' ? unknown : job.error?.split('\n')[0]
     throw new JobFailedError(`queue "${this.#stream}": job ${id} is ${job.state}${reason ? `: ${reason}` : ''}`, job)
   }

@@ -1,7 +1,7 @@
 """Runs apart from the other tests, because MILLRACE must be release 0.5.0."""
 
 import redis
-from fixtures import Case, url
+from fixtures import Case, db, until, url
 
 import millrace
 
@@ -15,8 +15,15 @@ class OldServerTest(Case):
         for option in "history", "history_bytes":
             with self.assertRaisesRegex(redis.ResponseError, f"{option} needs Millrace 0.6"):
                 await millrace.Worker(self.name, print, url=url, **{option: 2000}).serve()
-        self.work(lambda job: job.progress(1), max_attempts=1)
-        self.assertIn("progress needs Millrace 0.6", (await self.dead_errors(1))[0])
+
+        async def handle(job):
+            job.progress(1)
+            await until(lambda: "progress needs Millrace 0.6" in str(logs.output))
+
+        with self.assertLogs("millrace") as logs:
+            self.work(handle, max_attempts=1)
+            await until(lambda: logs.output and db.xpending(self.name, "workers")["pending"] == 0)
+        self.assertEqual(await self.queue.counts(), millrace.Counts(done=1))
 
     async def test_other_features_work(self):
         await self.queue.add_many({"n": n} for n in (2, 1, 0))

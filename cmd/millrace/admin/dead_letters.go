@@ -238,7 +238,7 @@ func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group 
 	}
 	var kept error
 	err := a.eachDeadLetter(ctx, r, origin{r.Stream, stream, group}, nil, func(d DeadLetter) bool {
-		kept = fmt.Errorf("the server keeps others, such as %s: check the group's --filter", d.ID)
+		kept = fmt.Errorf("the server keeps others, such as %s: unless its job was canceled, check the group's --filter", d.ID)
 		return false
 	})
 	return moved, cmp.Or(err, kept)

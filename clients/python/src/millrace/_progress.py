@@ -6,7 +6,7 @@ import logging
 
 import redis
 
-from ._errors import needs_upgrade
+from ._errors import is_unsupported, needs_upgrade
 from ._group import Group
 from ._handler import Runner
 from ._job import Job
@@ -24,14 +24,13 @@ class Progress:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._latest: dict[Job, bytes] = {}  # any thread adds to it; only the event loop removes
         self._is_woken = False
+        self._last_warning = ""
         self._changed = asyncio.Event()
         self._in_flight: dict[Job, bytes] = {}
         self._sending = asyncio.Lock()
 
     def report(self, job: Job, text: bytes) -> None:
         """Any thread can call it."""
-        if not self._group.has_job_records:
-            raise needs_upgrade("job.progress")
         if self._loop is None or not self._runner.is_active(job):
             return
         self._latest[job] = text
@@ -64,10 +63,15 @@ class Progress:
                 await self._group.set_progress({job.id: text for job, text in self._in_flight.items()})
         except redis.RedisError as error:
             if not is_outage(error):
-                log.warning("cannot store the progress of a job: %s", error)
+                self._warn(needs_upgrade("job.progress") if is_unsupported(error) else error)
                 return
             for job, text in self._in_flight.items():
                 self._latest.setdefault(job, text)
             self._changed.set()
         finally:
             self._in_flight = {}
+
+    def _warn(self, error: Exception) -> None:
+        if str(error) != self._last_warning:
+            self._last_warning = str(error)
+            log.warning("cannot store the progress of a job: %s", error)

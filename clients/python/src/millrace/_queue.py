@@ -133,6 +133,8 @@ class AsyncQueue:
             if await self.cancel(id):
                 return True
             job = await self._statuses.job(id, "abort")
+            while job.redriven_as is not None:
+                job = await self._statuses.job(job.redriven_as, "abort")
         except redis.ResponseError as error:
             if is_entry and code(error) == "NOPERM":
                 return False

@@ -57,7 +57,10 @@ class JobFailedError(PicklableError):
     """The job is dead, parked, cancelled or unknown. The attribute job has its status."""
 
     def __init__(self, id: str, job: JobStatus) -> None:
-        unknown = "it never existed, or has no record; the worker's option history keeps finished jobs"
+        unknown = (
+            "the group has no record of it: the ID is wrong, its schedule was cancelled, "
+            "or it finished or became due outside the history (a worker option)"
+        )
         reason = unknown if job.state == "unknown" else job.error
         super().__init__(f"job {id!r} is {job.state}" + (f": {reason}" if reason else ""))
         self.job = job
