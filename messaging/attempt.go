@@ -94,21 +94,25 @@ func (s *session) launch(f *flight) {
 
 var errGoexit = errors.New("the handler called runtime.Goexit")
 
-// run calls the handler. A panic becomes an error with the stack.
+// run is the handler's goroutine. Its frame is small, because growing the stack costs more than a fast handler.
 func (a *attempt) run(cancel context.CancelCauseFunc) {
 	defer cancel(nil)
 	err := errGoexit
+	defer func() { a.end(result{err: err}) }()
+	err = a.handle()
+}
+
+// handle calls the handler. A panic becomes an error with the stack.
+func (a *attempt) handle() (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
 		}
-		a.end(result{err: err})
 	}()
 	if a.session.Timeout > 0 {
-		err = a.handleWithin(a.session.Timeout)
-	} else {
-		err = a.session.Handler(a, a.message)
+		return a.handleWithin(a.session.Timeout)
 	}
+	return a.session.Handler(a, a.message)
 }
 
 func (a *attempt) handleWithin(timeout time.Duration) error {

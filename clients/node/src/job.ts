@@ -26,6 +26,34 @@ export interface Job {
 /** An entry in the reply to XREADGROUP with CLAIM. */
 export type Entry = [id: Buffer, fields: Buffer[] | null, idle: number, earlierDeliveries: number]
 
+class Delivery implements Job {
+  /** Node creates a signal on first use, which is slow. So would be a getter for each job. */
+  static readonly #signal = { enumerable: true, configurable: true, get(this: Delivery) { return this.#abort.signal } }
+  readonly id: string
+  readonly fields: Job['fields']
+  readonly raw: Job['raw']
+  readonly attempt: number
+  declare readonly signal: AbortSignal
+  readonly #abort: AbortController
+  readonly #progress: Job['progress']
+
+  constructor([id, flat, , earlierDeliveries]: Entry, abort: AbortController, progress: Job['progress']) {
+    this.id = id.toString()
+    this.raw = pairs(flat ?? [])
+    // Unlike an assignment, fromEntries makes __proto__ an ordinary field.
+    this.fields = Object.fromEntries(this.raw.map(([name, value]) => [name.toString(), value.toString()]))
+    this.attempt = Number(earlierDeliveries) + 1
+    this.#abort = abort
+    this.#progress = progress
+    Object.defineProperty(this, 'signal', Delivery.#signal)
+  }
+
+  /** Not an own property, because a job with a function could not be posted to a thread. */
+  get progress(): Job['progress'] {
+    return this.#progress
+  }
+}
+
 /** A job that the worker holds, from its delivery until its result is stored. */
 export class Lease {
   readonly job: Job
@@ -43,26 +71,14 @@ export class Lease {
   progress?: string | Buffer
   readonly #abort = new AbortController()
 
-  constructor([id, flat, , earlierDeliveries]: Entry, sendProgress: (lease: Lease) => void) {
-    const raw = pairs(flat ?? [])
-    const abort = this.#abort
-    const job = {
-      id: id.toString(),
-      // Unlike an assignment, fromEntries makes __proto__ an ordinary field.
-      fields: Object.fromEntries(raw.map(([name, value]) => [name.toString(), value.toString()])),
-      raw,
-      attempt: Number(earlierDeliveries) + 1,
-      get signal() { return abort.signal }, // Node creates it on first use, which is slow
-    }
-    const progress = (value: unknown) => {
+  constructor(entry: Entry, sendProgress: (lease: Lease) => void) {
+    this.job = new Delivery(entry, this.#abort, value => {
       const sending = this.progress !== undefined
       this.progress = encodeLimited('the progress', value, MAX_PROGRESS)
       if (!sending) {
         sendProgress(this)
       }
-    }
-    // Not enumerable, because a job with a function could not be posted to a thread.
-    this.job = Object.defineProperty(job, 'progress', { value: progress }) as Job
+    })
   }
 
   cancel(reason: string): void {

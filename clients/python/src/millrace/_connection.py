@@ -78,8 +78,11 @@ class Connection:
         while True:
             sent = self._send(unsent) if unsent else 0
             unsent = unsent[sent:]
-            await self._wait(bool(unsent), min(self._max_silence / 6, max(deadline - time.monotonic(), 0)))
-            if data := self._receive():
+            data = await self._receive_soon()
+            if not data:
+                await self._wait(bool(unsent), min(self._max_silence / 6, max(deadline - time.monotonic(), 0)))
+                data = self._receive()
+            if data:
                 self.is_receiving = True
                 parser.feed(data)
             if len(parser.replies) >= count:
@@ -111,6 +114,11 @@ class Connection:
         if not data:
             raise ConnectionResetError("closed by the server")
         return data
+
+    async def _receive_soon(self) -> bytes:
+        """In a busy event loop, a reply arrives within a turn. That costs less than watching the socket."""
+        await asyncio.sleep(0)
+        return self._receive()
 
     def _queued_bytes(self) -> int:
         """Returns what the kernel has yet to deliver, where it reports that."""
@@ -149,5 +157,8 @@ class Connection:
 
 
 class BlockingConnection(Connection):
+    async def _receive_soon(self) -> bytes:
+        return b""
+
     async def _wait(self, writing: bool, seconds: float) -> None:
         self._block(writing, seconds)
