@@ -89,7 +89,7 @@ export class Lookups {
       return job.result
     }
     const unknown = 'the group has no record of it: the ID is wrong, its schedule was cancelled, ' +
-      'or it finished or became due outside the history (a worker option)'
+      'or the option history does not cover when it finished or became due'
     const reason = job.state === 'unknown' ? unknown : job.error?.split('\n')[0]
     throw new JobFailedError(`queue "${this.#stream}": job ${id} is ${job.state}${reason ? `: ${reason}` : ''}`, job)
   }

@@ -59,7 +59,7 @@ class JobFailedError(PicklableError):
     def __init__(self, id: str, job: JobStatus) -> None:
         unknown = (
             "the group has no record of it: the ID is wrong, its schedule was cancelled, "
-            "or it finished or became due outside the history (a worker option)"
+            "or the option history does not cover when it finished or became due"
         )
         reason = unknown if job.state == "unknown" else job.error
         super().__init__(f"job {id!r} is {job.state}" + (f": {reason}" if reason else ""))
