@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -64,6 +65,7 @@ func TestProduceStopsIfItCannotDeduplicate(t *testing.T) {
 	producer := sh.start("millrace produce s")
 	fmt.Fprint(producer.input, numbered(0, 3))
 	waittest.Until(t, "a slow pipe is flushed", func() bool { return sh.do("XLEN s") == "3" })
+	sh.do("SET later 1") // XLEN can be answered before the producer is
 	must.OK(t, p.Freeze())
 	fmt.Fprint(producer.input, numbered(3, 5))
 	producer.awaits("is unavailable")
@@ -77,7 +79,7 @@ func TestTailWarnsOfATrimDuringAnOutage(t *testing.T) {
 		sh.do("XADD s * k 1 n first")
 		follower := sh.start("millrace tail s -f")
 		waittest.Until(sh, "it is blocked", func() bool { return strings.Contains(sh.do("INFO clients"), "blocked_clients:1") })
-		must.OK(sh, follower.Process.Signal(syscall.SIGSTOP))
+		must.OK(sh, node.Suspend(follower.Process))
 		for _, command := range []string{"CLIENT KILL TYPE normal", "XADD s * k 1 n missed", "XADD s MAXLEN 1 * k 1 n last"} {
 			sh.do(command)
 		}

@@ -172,7 +172,7 @@ func (p *Process) dump() {
 }
 
 // Freeze suspends the process with SIGSTOP, until Thaw is called.
-func (p *Process) Freeze() error { return p.cmd.Process.Signal(syscall.SIGSTOP) }
+func (p *Process) Freeze() error { return Suspend(p.cmd.Process) }
 
 // Thaw resumes a frozen process.
 func (p *Process) Thaw() error { return p.cmd.Process.Signal(syscall.SIGCONT) }
