@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"syscall"
+	"time"
 )
 
 // Class determines how a message is treated after an error.
@@ -56,6 +57,19 @@ func (e *PartialError) Error() string { return e.Err.Error() }
 
 // Unwrap returns Err.
 func (e *PartialError) Unwrap() error { return e.Err }
+
+// UncertainError is the error of an attempt that may have stored messages. The broker recognizes them
+// as duplicates only for the duration Window.
+type UncertainError struct {
+	Window time.Duration
+	Err    error
+}
+
+// Error returns the text of Err.
+func (e *UncertainError) Error() string { return e.Err.Error() }
+
+// Unwrap returns Err.
+func (e *UncertainError) Unwrap() error { return e.Err }
 
 // classifiedError is an error with an explicit class.
 type classifiedError struct {

@@ -111,18 +111,29 @@ func (p *Producer) PublishEach(ctx context.Context, msgs []Message, done func(i 
 	return failed
 }
 
+var errWindow = errors.New("the outage was too long for the deduplication window")
+
 // Try calls f until it succeeds or returns an error that Classify reports as Hopeless. If ctx is done first, the error wraps both the
 // cause of ctx and the last error of f. timeout is used if ctx has no deadline; 0 means 30 s.
+// After an UncertainError, it gives up before a retry could add a duplicate.
 func Try(ctx context.Context, timeout time.Duration, f func(ctx context.Context) error) error {
 	if _, has := ctx.Deadline(); !has {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, cmp.Or(timeout, defaultTimeout))
 		defer cancel()
 	}
+	limited := false
 	for pause := firstPause; ; pause = min(2*pause, maxPause) {
+		sent := time.Now()
 		err := f(ctx)
 		if err == nil || Classify(err) == Hopeless {
 			return err
+		}
+		if uncertain, is := errors.AsType[*UncertainError](err); is && !limited {
+			// The last fifth is for the retry to be applied.
+			within, cancel := context.WithDeadlineCause(ctx, sent.Add(uncertain.Window/5*4), errWindow)
+			defer cancel()
+			ctx, limited = within, true
 		}
 		select {
 		case <-ctx.Done():

@@ -2,8 +2,10 @@ package millrace
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/fnv"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -113,11 +116,31 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message, ids []st
 			err = b.add(ctx, has, msgs[:n], stored)
 		}
 		if err != nil {
-			return b.explain(ctx, err, msgs[:n])
+			return b.markUncertain(has, b.explain(ctx, err, msgs[:n]))
 		}
 		msgs, stored = msgs[n:], stored[n:]
 	}
 	return nil
+}
+
+const defaultRemember = 100 * time.Second
+
+// markUncertain adds the deduplication window to an error after which messages may have been stored.
+func (b *Broker) markUncertain(has *capabilities, err error) error {
+	_, isReply := errors.AsType[redis.Error](err)
+	op, isNetwork := errors.AsType[*net.OpError](err)
+	if !has.idempotent || isReply && !errcode.RuleOf(err).MayHaveRun || isNetwork && op.Op == "dial" {
+		return err
+	}
+	return &messaging.UncertainError{Window: b.window(), Err: err}
+}
+
+// window returns the deduplication window, which the server keeps in whole seconds.
+func (b *Broker) window() time.Duration {
+	if b.Remember <= 0 {
+		return defaultRemember
+	}
+	return max(b.Remember.Truncate(time.Second), time.Second)
 }
 
 // add adds messages of one topic, and sets stored[i] to the entry ID if the server has confirmed message i.
@@ -218,7 +241,7 @@ func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic 
 	if !has.idempotent || b.Remember <= 0 {
 		return nil
 	}
-	set := []any{"XCFGSET", topic, "IDMP-DURATION", max(int64(b.Remember/time.Second), 1), "IDMP-MAXSIZE", has.maxIDMPSize}
+	set := []any{"XCFGSET", topic, "IDMP-DURATION", int64(b.window() / time.Second), "IDMP-MAXSIZE", has.maxIDMPSize}
 	if l.sharded() {
 		return b.client.Do(ctx, set...).Err()
 	}

@@ -2,6 +2,7 @@ package millrace_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -31,7 +32,7 @@ func openFake(t *testing.T, reply func(w io.Writer, conn int)) *millrace.Broker 
 			case "xadd", "xread":
 				reply(conn, n)
 			case "info":
-				fmt.Fprint(conn, "+\r\n")
+				fmt.Fprint(conn, "+redis_version:8.6\r\n")
 			case "xrevrange":
 				fmt.Fprint(conn, "*0\r\n")
 			default:
@@ -94,4 +95,23 @@ func TestNodeWithoutAQuorumIsLeft(t *testing.T) {
 		})
 		must.OK(t, (&messaging.Producer{Broker: b}).Publish(t.Context(), messaging.Message{Topic: "jobs"}))
 	})
+}
+
+func TestRetriesEndWithTheDeduplicationWindow(t *testing.T) {
+	for failure, want := range map[string]error{"-UNCERTAIN x\r\n": messaging.ErrUnconfirmed, "": messaging.ErrUnconfirmed, "-FULL x\r\n": nil} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			b := openFake(t, func(w io.Writer, _ int) {
+				if time.Since(began) < 100*time.Second {
+					fmt.Fprint(w, failure)
+				} else {
+					fmt.Fprint(w, "+1-1\r\n")
+				}
+			})
+			q := messaging.Queue{Broker: b, Topic: "jobs", Group: "g", Timeout: time.Hour}
+			if _, err := q.Add(t.Context(), messaging.Message{}); !errors.Is(err, want) {
+				t.Errorf("after %q: %v", failure, err)
+			}
+		})
+	}
 }
