@@ -6,7 +6,7 @@ from pathlib import Path
 
 import redis
 
-from millrace._errors import is_transient, may_have_run
+from millrace._errors import is_transient, is_unsupported, may_have_run
 from millrace._results import is_outage
 
 PAGE = Path(__file__).resolve().parents[3] / "docs/reference/errors.md"
@@ -29,3 +29,13 @@ class ErrorCodes(unittest.TestCase):
                 self.assertEqual(may_have_run(error), may_run == "yes" or code == MAX_CLIENTS)
                 self.assertEqual(is_transient(error), reconnect == "yes")
                 self.assertEqual(is_outage(error), retry in {"soon", "later"} and code not in NOT_SENT_TO_WORKERS)
+
+    def test_replies_of_older_servers_are_recognized(self):
+        for text, want in {
+            "unknown command 'XQ.JOB', with args beginning with: ": True,
+            "syntax error": True,
+            "XQ.ACK requires Millrace 0.6.0 on all nodes, but n1:1 runs 0.5.0": True,
+            "XQ.ACK becomes available within an hour": True,
+            "no such key": False,
+        }.items():
+            self.assertEqual(is_unsupported(redis.ResponseError(text)), want, text)
