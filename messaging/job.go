@@ -64,7 +64,7 @@ func (e *JobError) Error() string {
 	text := fmt.Sprintf("the job is %s", e.Job.State)
 	switch {
 	case e.Job.State == JobUnknown:
-		return text + ": it does not exist, or has finished and is not in the group's history (Consumer.History)"
+		return text + ": it does not exist, or Consumer.History does not cover when it finished or became due"
 	case e.Job.Error != "":
 		return text + ": " + e.Job.Error
 	}

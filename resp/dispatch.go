@@ -118,6 +118,9 @@ func (s *Session) checkLevel(cmd *commands.Command, args [][]byte) error {
 		return nil
 	}
 	level, what := cmd.Needs(args)
+	if level > cmd.Level && cmd.KeepsLevel(args) {
+		return s.server.options.HasLevel(level, what)
+	}
 	return s.server.options.Allows(level, what)
 }
 

@@ -215,3 +215,17 @@ func TestUpgradeConvertsOrderedGroupsAndEndsTheirWarning(t *testing.T) {
 	})
 	waittest.Until(t, "the warning ends", func() bool { return !has("MILLRACE OVERVIEW", `"kind":"queue-level-too-low"`) })
 }
+
+// Go workers try DEADID unasked, which must not prevent a downgrade.
+func TestDeadIDKeepsTheLevel(t *testing.T) {
+	t.Parallel()
+	disk, older := newDisk(), commandstest.OlderTable()
+	must.OK(t, live(t, disk, older, func(c *client) { c.must(t, "SET k a") }))
+	must.OK(t, live(t, disk, control.NewTable(), func(c *client) {
+		if got := fmt.Sprint(c.do(t, "XQ.NACK s g c FATAL IDS 1 0-0 DEADID 0-0")); !strings.Contains(got, "not available yet") {
+			t.Error(got)
+		}
+		c.must(t, "SET k b")
+	}))
+	must.OK(t, live(t, disk, older, func(*client) {}))
+}

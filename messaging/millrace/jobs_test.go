@@ -267,3 +267,13 @@ func TestJobsOnRedisNameTheVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestDeadLetterOfARestrictedWorkerIsNotDone(t *testing.T) {
+	t.Parallel()
+	j := newJobs(t, openAs(t, millracetest.Run(t).URL(), "~* +@all -xq.info -info"), "jobs")
+	j.subscribe()
+	j.do("XQ.ALTER", "jobs", "GROUP", "g", "HISTORY", 3600_000)
+	j.worker.History, j.worker.DeadLetter = 0, "failed"
+	j.run(func(context.Context, messaging.Message) error { return errors.New("boom") })
+	j.wantResult(j.add("", ""), "the job is dead: boom")
+}

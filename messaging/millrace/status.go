@@ -22,11 +22,12 @@ func (m *member) checkRecording(ctx context.Context, topic string) error {
 	if m.recording || !m.has.queues {
 		return nil
 	}
-	info, err := m.groupInfo(ctx, topic, m.s.Group)
-	if err != nil && !errcode.Is(err, errcode.NoPerm) {
+	// No job has this ID, so the command changes nothing. It needs no further permission, and never raises the level.
+	err := m.client.Do(ctx, "XQ.NACK", topic, m.s.Group, m.name, "FATAL", "IDS", 1, "0-0", "DEADID", "0-0").Err()
+	if err != nil && !isTooOld(err) && !awaitsWorker(err) && !errcode.Is(err, errcode.NoPerm) {
 		return m.Failure(err)
 	}
-	m.recording = info["history-jobs"] != nil || m.s.History > 0
+	m.recording = err == nil
 	m.recordingChecked = time.Now()
 	return nil
 }

@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -42,6 +43,14 @@ func (s *Set) Allows(level uint32, what string) error {
 	for was := s.allowed.Load(); was < level && !s.allowed.CompareAndSwap(was, level); was = s.allowed.Load() {
 	}
 	return nil
+}
+
+// HasLevel is like Allows, but a standalone node returns an error too.
+func (s *Set) HasLevel(level uint32, what string) error {
+	if lowest, _ := s.Levels(); s.o.Cluster == nil && level > max(lowest, s.allowed.Load()) {
+		return fmt.Errorf("ERR %s is not available yet: to enable it, run millrace cluster upgrade", what)
+	}
+	return s.Allows(level, what)
 }
 
 // Upgrade raises a standalone node to the highest feature level that this binary supports.
