@@ -3,6 +3,7 @@ package groups
 import (
 	"cmp"
 	"encoding/binary"
+	"math/bits"
 	"slices"
 )
 
@@ -69,25 +70,30 @@ func (b *block) clone(owner *token) *block {
 // at returns column c of row i.
 func (b *block) at(i, c int) uint64 {
 	off := i*int(b.stride) + int(b.offset[c])
-	return b.base[c] + binary.LittleEndian.Uint64(b.data[off:])&widthMask[b.width[c]]
+	return b.base[c] + word(b.data, off)&widthMask[b.width[c]]
 }
 
 func (b *block) row(i int) (r row) {
-	for c := range int(b.cols) {
-		r[c] = b.at(i, c)
+	data := b.data[i*int(b.stride):]
+	for c, base := range b.base[:b.cols] {
+		r[c] = base + word(data, int(b.offset[c]))&widthMask[b.width[c]]
 	}
 	return r
 }
 
-// write encodes r at index i. r must fit the layout.
+func word(data []byte, at int) uint64 { return binary.LittleEndian.Uint64(data[at : at+8 : at+8]) }
+
+func putWord(data []byte, at int, v uint64) { binary.LittleEndian.PutUint64(data[at:at+8:at+8], v) }
+
+// write encodes r at index i. r must fit the layout. Each word overwrites the excess of the previous one,
+// because reading back a part of a recent store would stall the CPU.
 func (b *block) write(i int, r *row) {
-	start := i * int(b.stride)
+	data := b.data[i*int(b.stride):]
+	next := word(data, int(b.stride))
 	for c, v := range r[:b.cols] {
-		off := start + int(b.offset[c])
-		m := widthMask[b.width[c]]
-		word := binary.LittleEndian.Uint64(b.data[off:])
-		binary.LittleEndian.PutUint64(b.data[off:], word&^m|(v-b.base[c])&m)
+		putWord(data, int(b.offset[c]), v-b.base[c])
 	}
+	putWord(data, int(b.stride), next)
 }
 
 // compare compares the key of row i with k.
@@ -112,25 +118,29 @@ func (b *block) search(k *key, keys int) (index int, found bool) {
 	if b.compare(0, k, keys) == 0 {
 		return 0, true
 	}
-	// The first column decides most comparisons, so it is compared without being decoded.
-	data, stride, mask, first := b.data, int(b.stride), widthMask[b.width[0]], k[0]-b.base[0]
-	low, high := 0, int(b.n)
-	for low < high {
-		mid := int(uint(low+high) >> 1)
-		v, want := binary.LittleEndian.Uint64(data[mid*stride:])&mask, first
-		for c := 1; v == want; c++ {
-			if c == keys {
-				return mid, true
-			}
-			v, want = b.at(mid, c), k[c]
-		}
-		if v < want {
-			low = mid + 1
-		} else {
-			high = mid
-		}
+	index = b.lowerBound(k, keys)
+	return index, b.compare(index, k, keys) == 0
+}
+
+// lowerBound returns the index of the first row at or above k, which must exist. It compares by
+// subtraction, because the CPU would mispredict every other branch.
+func (b *block) lowerBound(k *key, keys int) (low int) {
+	var mask, base, want key // zero for the columns outside the key
+	for c := range keys {
+		mask[c], base[c], want[c] = widthMask[b.width[c]], b.base[c], k[c]
 	}
-	return low, false
+	data, stride := b.data, int(b.stride)
+	for n := int(b.n); n > 1; n -= n >> 1 {
+		at := (low + n>>1 - 1) * stride
+		first := base[0] + word(data, at)&mask[0]
+		second := base[1] + word(data, at+int(b.offset[1]))&mask[1]
+		third := base[2] + word(data, at+int(b.offset[2]))&mask[2]
+		_, below := bits.Sub64(third, want[2], 0)
+		_, below = bits.Sub64(second, want[1], below)
+		_, below = bits.Sub64(first, want[0], below)
+		low += n >> 1 & -int(below)
+	}
+	return low
 }
 
 // insert inserts r at index i.

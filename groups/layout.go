@@ -69,6 +69,14 @@ func (b *block) slice(from, to int) *block {
 	return c
 }
 
+// cut moves the rows from index i on to a new block with the same layout.
+func (b *block) cut(i int) *block {
+	at := i * int(b.stride)
+	right := &block{owner: b.owner, layout: b.layout, n: b.n - int16(i), data: slices.Clone(b.data[at:])}
+	b.n, b.data = int16(i), b.data[:at+padding]
+	return right
+}
+
 // compact repacks the rows as tightly as possible.
 func (b *block) compact() {
 	*b = *b.slice(0, int(b.n))
@@ -129,26 +137,29 @@ func (b *block) bounds(from, to int) (low, high row) {
 		if b.width[c] == 0 {
 			continue
 		}
-		low[c] = b.at(from, c)
-		high[c] = low[c]
-		for i := from + 1; i < to; i++ {
-			v := b.at(i, c)
-			low[c], high[c] = min(low[c], v), max(high[c], v)
+		data, stride, mask := b.data[b.offset[c]:], int(b.stride), widthMask[b.width[c]]
+		least, most := mask, uint64(0)
+		for at := from * stride; at < to*stride; at += stride {
+			v := word(data, at) & mask
+			least, most = min(least, v), max(most, v)
 		}
+		low[c] += least
+		high[c] += most
 	}
 	return low, high
 }
 
 // copyRows encodes the rows [from, to) of src into b, starting at index i. They must fit the layout. If i is 0, it allocates memory
-// for all rows of b.
+// for all rows of b. It overwrites the bytes after the last row that it copies.
 func (b *block) copyRows(i int, src *block, from, to int) {
 	if i == 0 {
 		size := int(b.n)*int(b.stride) + padding
 		b.data = slices.Grow([]byte(nil), size)[:size]
 	}
-	for ; from < to; from++ {
-		r := src.row(from)
-		b.write(i, &r)
-		i++
+	for ; from < to; from, i = from+1, i+1 {
+		in, out := src.data[from*int(src.stride):], b.data[i*int(b.stride):]
+		for c, base := range src.base[:b.cols] {
+			putWord(out, int(b.offset[c]), base-b.base[c]+word(in, int(src.offset[c]))&widthMask[src.width[c]])
+		}
 	}
 }

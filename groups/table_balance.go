@@ -1,12 +1,20 @@
 package groups
 
-import "github.com/millrace-io/millrace/internal/state/trees"
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
+)
 
 // A full block is split. A small block is merged with a neighbour if the result leaves free space.
 const (
 	smallRows  = maxRows / 4
 	joinedRows = maxRows * 3 / 4 // leaves free space, so that a few inserts do not split the block again
 )
+
+// isSmall reports whether the table has so few rows that their layout need not be tight. The rows of a busy
+// queue are replaced within milliseconds, and the next ones would widen the columns again.
+func (t *table) isSmall() bool { return t.rows < 16*maxRows }
 
 // split makes space for row r, which belongs at index i of a full block. It returns the block and the index at which to insert r. A
 // row that belongs after the last row starts a new block, so ascending inserts produce full blocks. This also holds for the rows of
@@ -28,8 +36,12 @@ func (t *table) split(at span, i int, r *row) (*block, int) {
 func (t *table) splitAt(at span, i int) (right *block) {
 	b := at.block
 	t.bytes -= b.size()
-	right = b.slice(i, int(b.n))
-	*b = *b.slice(0, i)
+	if t.isSmall() {
+		right = b.cut(i)
+	} else {
+		right = b.slice(i, int(b.n))
+		*b = *b.slice(0, i)
+	}
 	t.bytes += b.size()
 	first := right.row(0)
 	t.add(t.keyOf(&first), right)
@@ -52,7 +64,7 @@ func (t *table) removeLastRow(at span) {
 
 // isHeadOfQueue reports whether a block is the first of many. It will probably be emptied soon, so it is not worth shrinking.
 func (t *table) isHeadOfQueue(at span) bool {
-	if t.rows < 16*maxRows {
+	if t.isSmall() {
 		return false
 	}
 	first, _ := trees.Of(t.tree).Min()
@@ -66,7 +78,11 @@ func (t *table) shrink(at span) {
 	if b.n <= smallRows && b.n%8 == 0 && t.joinNeighbour(at) {
 		return
 	}
-	if b.underused() {
+	switch {
+	case !b.underused():
+	case t.isSmall():
+		t.resize(b, func() { b.data = slices.Clone(b.data) })
+	default:
 		t.resize(b, b.compact)
 	}
 }
