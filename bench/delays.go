@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -39,6 +40,12 @@ func delayCases() []*delayCase {
 	}, {
 		name: "far", title: "Round trip 30 ms: 300 writes/s at the leader, ms", goal: 1,
 		roundTrip: 30 * ms, partitions: 1, measure: (*delayRound).atLeader,
+	}, {
+		name: "follower", title: "The same through a follower", goal: 1,
+		roundTrip: 30 * ms, partitions: 1, measure: throughFollower(50),
+	}, {
+		name: "follower/p99", title: "The same, 99th percentile", goal: 1,
+		roundTrip: 30 * ms, partitions: 1, measure: throughFollower(99),
 	}, {
 		name: "neighbor", title: "Share of a client's rate while its neighbor writes to a leader 7 ms away", goal: 0.8,
 		partitions: faultNodes, ownOnly: true, measure: (*delayRound).besideNeighbor,
@@ -130,7 +137,14 @@ func (r *delayRound) oneClient() (float64, error) {
 	return medianLatency(p.acks).Seconds() * 1000, err
 }
 
-func (r *delayRound) atLeader() (float64, error) { return r.underLoad(r.client(r.led[0], 0)) }
+func (r *delayRound) atLeader() (float64, error) { return r.underLoad(50, r.client(r.led[0], 0)) }
+
+func throughFollower(percentile int) func(*delayRound) (float64, error) {
+	return func(r *delayRound) (float64, error) {
+		follower := slices.IndexFunc(r.nodes, func(n *faultNode) bool { return n != r.led[0] })
+		return r.underLoad(percentile, r.client(r.nodes[follower], 0))
+	}
+}
 
 func (r *delayRound) throughAnyNode() (float64, error) {
 	var clients []*prober
@@ -141,11 +155,11 @@ func (r *delayRound) throughAnyNode() (float64, error) {
 			}
 		}
 	}
-	return r.underLoad(clients...)
+	return r.underLoad(50, clients...)
 }
 
-// underLoad returns the median latency, in ms, of writes that arrive as a Poisson process.
-func (r *delayRound) underLoad(clients ...*prober) (float64, error) {
+// underLoad returns a percentile of the latency, in ms, of writes that arrive as a Poisson process.
+func (r *delayRound) underLoad(percentile int, clients ...*prober) (float64, error) {
 	const meanGap = time.Second / 300
 	for _, p := range clients {
 		defer p.open()()
@@ -156,12 +170,15 @@ func (r *delayRound) underLoad(clients ...*prober) (float64, error) {
 		time.Sleep(due - time.Since(began))
 		writes.Go(clients[rand.N(len(clients))].probe)
 	}
-	err := writes.Wait()
+	if err := writes.Wait(); err != nil {
+		return 0, err
+	}
 	var acks []ack
 	for _, p := range clients {
 		acks = append(acks, p.acks...)
 	}
-	return medianLatency(acks).Seconds() * 1000, err
+	slices.SortFunc(acks, func(a, b ack) int { return cmp.Compare(a.latency, b.latency) })
+	return acks[len(acks)*percentile/100].latency.Seconds() * 1000, nil
 }
 
 func (r *delayRound) besideNeighbor() (float64, error) {
