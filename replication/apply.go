@@ -190,7 +190,9 @@ func (a *application) runBatch(b *entry.Batch) error {
 	if b.Origin == p.Origin && !b.Old {
 		if own := p.outbox.applied(b.Number); own != nil {
 			if own.encoded == nil {
-				p.Committed(a.began.Sub(own.made))
+				took := a.began.Sub(own.made)
+				p.Committed(took)
+				p.proposer.forwardWindow.committed(took)
 				a.runAll(own.reqs)
 				p.outbox.recycle(own)
 				p.proposer.free()

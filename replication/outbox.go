@@ -162,6 +162,16 @@ func (o *outbox) length() (n int, sent bool) {
 	return len(o.batches), o.sent == len(o.batches)
 }
 
+// bytes returns the size of the requests in flight.
+func (o *outbox) bytes() (n int64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, b := range o.batches {
+		n += b.bytes
+	}
+	return n
+}
+
 // newest returns the number of the last batch that was added.
 func (o *outbox) newest() uint64 {
 	o.mu.Lock()

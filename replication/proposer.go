@@ -25,9 +25,6 @@ const (
 	maxEntryRequests = 4096
 )
 
-// windowForward is the maximum number of in-flight batches of a follower.
-const windowForward = 4
-
 // proposer batches the queued requests and proposes them. A leader puts the batches into its log entries, together with those of other
 // nodes. A follower forwards them to the leader. The proposer is a goroutine, and owns all fields unless noted otherwise.
 type proposer struct {
@@ -55,7 +52,8 @@ type proposer struct {
 	round       *roundMember
 	early       func(*batch) // applier.applyEarly
 
-	forwarded atomic.Uint64 // requests forwarded to the leader, excluding resends
+	forwarded     atomic.Uint64 // requests forwarded to the leader, excluding resends
+	forwardWindow forwardWindow // safe for concurrent use
 
 	stuck  atomic.Bool  // requests currently cannot be sent to any leader
 	freed  syncx.Signal // the in-flight window may have space again
@@ -130,7 +128,7 @@ func (p *proposer) full() bool {
 		return p.transfer.held.Load() || p.term.full(p.window.extra())
 	}
 	n, sent := p.outbox.length()
-	return sent && n >= windowForward
+	return sent && p.forwardWindow.full(n, p.outbox.bytes())
 }
 
 // proposeNext proposes or forwards the next requests. It returns false if nothing can be sent now.
@@ -295,7 +293,7 @@ func (p *proposer) forward(leader, pass uint64) bool {
 	if !sent || !p.hasWork() {
 		return false
 	}
-	if n >= windowForward {
+	if p.forwardWindow.full(n, p.outbox.bytes()) {
 		return true // propose then waits until one of them is applied
 	}
 	if err := p.space.refusal(p.nextSize() + p.readIndexer.changing.Load()); err != nil {
