@@ -283,6 +283,31 @@ func TestSpareIsFilledInSyncedSteps(t *testing.T) {
 	must.OK(t, l.Close())
 }
 
+// A write to new blocks also syncs the file's metadata.
+func TestFewAppendsToANewLogReachNewBlocks(t *testing.T) {
+	const segment = 1 << 20
+	var end, extensions int64
+	fs := vfs.WithFaults(newMem(t), func(op vfs.Op) error {
+		if to := op.Offset + int64(op.N); op.Kind == vfs.OpWrite && to > end {
+			end = to
+			extensions++
+		}
+		return nil
+	})
+	l := mustOpen(t, fs, dir, log.Options{SegmentBytes: segment})
+	all := entries(1, 300, 1, 4000)
+	for i := range all {
+		must.OK(t, l.Group(1).Append(all[i:i+1]))
+	}
+	must.OK(t, l.Close())
+	if extensions > 25 || end > segment {
+		t.Errorf("%d writes reached new blocks, up to offset %d", extensions, end)
+	}
+	l = mustOpen(t, fs, dir, log.Options{SegmentBytes: segment})
+	mustEntries(t, l.Group(1), all)
+	must.OK(t, l.Close())
+}
+
 // With large writes, zero-filling costs more than it saves, because it uses disk bandwidth too.
 func TestSpareIsNotFilledForLargeWrites(t *testing.T) {
 	for _, row := range []struct{ appends, size, steps int }{{50, 4 << 10, 8}, {10, 64 << 10, 1}} {

@@ -40,6 +40,7 @@ type segment struct {
 	path        string
 	size        int64
 	f           vfs.File
+	unfilled    bool // it was not the spare, so its blocks are only allocated
 
 	// use is held for reading while f is read or synced, and for writing while Collect or Close sets gone.
 	use  sync.RWMutex

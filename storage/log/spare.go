@@ -240,7 +240,7 @@ func (l *Log) newSegment(n SegmentNum, minSize int64) (*segment, error) {
 		}
 	}
 	if seg.f == nil {
-		seg.size = max(minSize, l.o.SegmentBytes)
+		seg.size, seg.unfilled = max(minSize, l.o.SegmentBytes), true
 		if seg.f, err = l.createSegment(seg.path, seg.size); err != nil {
 			l.noteNoSpace(err)
 			return nil, err

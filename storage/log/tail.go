@@ -16,6 +16,9 @@ const (
 	arenaKeep = 1 << 20
 	// maxContiguous is the largest write that is copied into a single buffer.
 	maxContiguous = 2 << 20
+	// zeroAhead is the size to which a small synced write into new blocks is padded. The file system then
+	// writes its metadata once for the following writes too.
+	zeroAhead = arenaSize
 )
 
 var zeroPage [pageSize]byte
@@ -30,6 +33,7 @@ type tail struct {
 	synced      int64 // known to be durable up to this offset
 	claim       int64 // highest synced offset recorded in a written or buffered frame
 	dataEnd     int64 // end of the last frame that is not a sync mark
+	padded      int64 // end of the zeros from padAhead
 
 	page, other []byte   // the written bytes of the page that contains start, and a buffer for the next such page
 	contiguous  []byte   // buffer for writes that are synced immediately
@@ -169,12 +173,23 @@ func (t *tail) writeSync() error {
 	for _, b := range bufs {
 		whole = append(whole, b...)
 	}
-	if err := t.seg.writeSync(whole, t.start&^(pageSize-1)); err != nil {
+	if err := t.seg.writeSync(t.padAhead(whole), t.start&^(pageSize-1)); err != nil {
 		return err
 	}
 	t.wrote(next)
 	t.synced = t.start
 	return nil
+}
+
+// padAhead appends zeros to a small write if it reaches blocks that were never written. The first frame
+// is not padded, because it may stay the only one.
+func (t *tail) padAhead(pages []byte) []byte {
+	if !t.seg.unfilled || t.start == 0 || t.end <= t.padded || len(pages) > zeroAhead/4 {
+		return pages
+	}
+	from := t.start &^ (pageSize - 1)
+	t.padded = min(from+zeroAhead, t.seg.size)
+	return append(pages, make([]byte, max(int(t.padded-from)-len(pages), 0))...)
 }
 
 // pages returns the buffered frames padded to whole pages, and the bytes of the last page, with which the next write begins.
