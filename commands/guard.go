@@ -32,7 +32,7 @@ func (m *Machine) Misrouted(r Request) []byte {
 	}
 	c := m.readers.Get().(*Call)
 	defer m.readers.Put(c)
-	m.prepare(c, r, m.time, nil)
+	m.prepare(c, &r, m.time, nil)
 	if err := guard(c); err == ErrTopicUnknown || err == ErrShardMissing || err == ErrModeChanging {
 		return AppendError(nil, err)
 	}

@@ -148,7 +148,7 @@ func (m *Machine) Level() uint32 { return m.level }
 func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	m.state.Begin(m.index, ordinal)
 	m.state.Grow(r.DBIndex + 1) // the entry may have been written when more databases were configured
-	c := m.applying(r, out)
+	c := m.applying(&r, out)
 	m.effects.Emitted = nil // a command that panicked may have left effects behind
 	reply, wait := c.run()
 	m.state.End(m.time + retainEvery)
@@ -161,7 +161,7 @@ func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blockin
 }
 
 // applying prepares and returns the Call for a command that is applied from the log.
-func (m *Machine) applying(r Request, out []byte) *Call {
+func (m *Machine) applying(r *Request, out []byte) *Call {
 	c := &m.call
 	m.prepare(c, r, m.time, out)
 	c.rules020 = m.rules020
@@ -172,7 +172,7 @@ func (m *Machine) applying(r Request, out []byte) *Call {
 }
 
 // prepare sets up c for a command on the current state.
-func (m *Machine) prepare(c *Call, r Request, now int64, out []byte) {
+func (m *Machine) prepare(c *Call, r *Request, now int64, out []byte) {
 	m.reset(c, r, now, out)
 	c.State, c.DB = m.state, m.state.DB(r.DBIndex)
 	c.slots, c.sharding = m.slots, m.state.Sharding()
@@ -182,12 +182,13 @@ func (m *Machine) prepare(c *Call, r Request, now int64, out []byte) {
 
 // reset sets the fields of c that do not depend on the log position. Reads on snapshot views call it concurrently with Apply, so it
 // must not read any field that Apply writes.
-func (m *Machine) reset(c *Call, r Request, now int64, out []byte) {
+func (m *Machine) reset(c *Call, r *Request, now int64, out []byte) {
 	scratch, script := c.scratch, c.script
 	clear(scratch[:cap(scratch)])
 	// Set the fields one by one. A composite literal would be built in a temporary and copied, which costs 5% of a pipelined XADD.
 	*c = Call{}
-	c.Request, c.Now, c.interest, c.standalone = r, now, m.Interest(), m.standalone
+	c.Request = *r
+	c.Now, c.interest, c.standalone = now, m.Interest(), m.standalone
 	c.Out, c.replyStart, c.unbounded = out, len(out), r.InExec
 	c.scratch, c.script, c.seen, c.draws, c.scripts = scratch[:0], script, &m.seen, &m.draws, &m.scripts
 	c.packs.waits = m.waits
@@ -254,7 +255,7 @@ type Settings = keyspace.Settings
 func (m *Machine) Read(r Request, now int64, skipsExpired bool, out []byte) ([]byte, *blocking.Wait, error) {
 	c := m.readers.Get().(*Call)
 	defer m.readers.Put(c)
-	m.prepare(c, r, now, out)
+	m.prepare(c, &r, now, out)
 	// ErrExpired would put the read into the log, whose older replicas may not support it.
 	c.skipsExpired = skipsExpired || r.Command.Level > c.Level && r.Command.Class == Read
 	c.packs.mayWait = r.InExec || skipsExpired && retriesInLog(r.Command) // these reads cannot be retried on a snapshot view, so they wait for the disk
@@ -309,7 +310,7 @@ func (m *Machine) Quiet(r Request, now int64) bool {
 	}
 	c := m.readers.Get().(*Call)
 	defer m.readers.Put(c)
-	m.prepare(c, r, now, nil)
+	m.prepare(c, &r, now, nil)
 	if m.state.StreamSums().Packs > 0 {
 		defer recoverWouldBlock(new(bool))
 	}
@@ -371,7 +372,7 @@ func (v *View) Snapshot(w keyspace.SectionWriter) error { return v.state.Snapsho
 func (v *View) Read(r Request, now int64, send func(part []byte) bool) []byte {
 	c := v.m.readers.Get().(*Call)
 	defer v.m.readers.Put(c)
-	v.m.reset(c, r, now, nil)
+	v.m.reset(c, &r, now, nil)
 	c.LeaderSince, c.tenureEnded = v.leaderSince, v.tenureEnded
 	c.Level, c.Limits = v.level, v.limits
 	c.slots, c.sharding = v.Assignment().Range, v.state.Sharding()

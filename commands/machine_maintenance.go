@@ -163,7 +163,7 @@ func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
 		if err != nil || m.state.DB(i) == nil {
 			continue
 		}
-		c := m.applying(Request{DBIndex: i}, nil)
+		c := m.applying(&Request{DBIndex: i}, nil)
 		maintainStream(c, args[1], t)
 		m.counts.add(c)
 		if c.deadLetterFailure != nil && !m.silent {

@@ -95,7 +95,7 @@ func (m *Machine) streamAndID(args [][]byte) (*keyspace.StreamValue, streams.ID,
 	if err != nil {
 		return nil, id, err
 	}
-	_, s, _ := m.applying(Request{DBIndex: db}, nil).StreamForWrite(args[1])
+	_, s, _ := m.applying(&Request{DBIndex: db}, nil).StreamForWrite(args[1])
 	return s, id, nil
 }
 
@@ -165,7 +165,7 @@ func applyRanges(add func(b *streams.PackBuilder, s *streams.Stream, from, to st
 		b := streams.PackBuilder{BlockBytes: blockBytes, PackBytes: blocksPerPack * blockBytes, Number: m.packNumber(), MaxPacks: packsAtOnce}
 		b.WithinSize = m.level >= feature.RepackKeepsSize
 		for _, r := range ranges {
-			_, s, _ := m.applying(Request{DBIndex: r.DB}, nil).StreamForWrite([]byte(r.Name))
+			_, s, _ := m.applying(&Request{DBIndex: r.DB}, nil).StreamForWrite([]byte(r.Name))
 			if s == nil {
 				continue
 			}

@@ -99,6 +99,9 @@ func (c *conn) read() {
 		c.loop.stats.Reads.Add(1)
 	}
 	s.run()
+	if s.base.commands == 0 {
+		s.collect() // the next connection reuses the slots while they are in the CPU cache
+	}
 }
 
 // service does the session's pending work, sends its output, and closes the connection when it is finished.

@@ -63,8 +63,9 @@ type parser struct {
 // moveRequest moves the request that next has parsed into r. The parser reuses r's argument slice.
 func (p *parser) moveRequest(r *request) {
 	p.keepAliased()
-	p.req.size = int(p.sum)
-	*r, p.req = p.req, request{args: r.args[:0]}
+	r.args, p.req.args = p.req.args, r.args[:0]
+	r.mem, r.size = p.req.mem, int(p.sum)
+	p.req.mem = memory{}
 }
 
 // next parses the next request from the buffered input. If it returns true, moveRequest retrieves the request. After an error the

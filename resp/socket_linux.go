@@ -30,19 +30,19 @@ func newSocket(nc net.Conn, fd int) socket {
 	return plainSocket(fd)
 }
 
-// plainSocket is a file descriptor.
+// plainSocket is a file descriptor. It uses recvfrom and sendto, which skip the kernel's file layer.
 type plainSocket int
 
-func (s plainSocket) read(p []byte) (int, error)  { return s.call(unix.SYS_READ, p) }
+func (s plainSocket) read(p []byte) (int, error)  { return s.call(unix.SYS_RECVFROM, p) }
 func (s plainSocket) more() bool                  { return false }
-func (s plainSocket) write(p []byte) (int, error) { return s.call(unix.SYS_WRITE, p) }
+func (s plainSocket) write(p []byte) (int, error) { return s.call(unix.SYS_SENDTO, p) }
 func (s plainSocket) flush() error                { return nil }
 func (s plainSocket) end() error                  { return nil }
 
 // call reads or writes with a raw system call, which is safe because the socket never blocks. Go's scheduler would treat a normal call
 // that lasts 20 us as blocked, and needlessly wake another thread.
 func (s plainSocket) call(which uintptr, p []byte) (int, error) {
-	n, _, errno := unix.RawSyscall(which, uintptr(s), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)))
+	n, _, errno := unix.RawSyscall6(which, uintptr(s), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0, 0)
 	if errno != 0 {
 		return -1, errno
 	}
