@@ -237,7 +237,7 @@ func TestCrashWhileOpening(t *testing.T) {
 	rng := newRand(t)
 	mem := newMem(t)
 	torn := func(op vfs.Op) error {
-		if op.Kind == vfs.OpWrite && op.N > 50000 {
+		if op.Kind == vfs.OpWrite && op.N > 50000 && op.N < 64<<10 { // not a small write with its padding
 			return &vfs.ShortWrite{N: 30000, Err: vfs.ErrStopped}
 		}
 		return nil

@@ -181,10 +181,10 @@ func (t *tail) writeSync() error {
 	return nil
 }
 
-// padAhead appends zeros to a small write if it reaches blocks that were never written. The first frame
-// is not padded, because it may stay the only one.
+// padAhead appends zeros to a write if it reaches blocks that were never written. That gains nothing for
+// tiny writes, which share a block, or for large ones.
 func (t *tail) padAhead(pages []byte) []byte {
-	if !t.seg.unfilled || t.start == 0 || t.end <= t.padded || len(pages) > zeroAhead/4 {
+	if n := t.end - t.start; !t.seg.unfilled || t.end <= t.padded || n < pageSize/2 || n > zeroAhead/4 {
 		return pages
 	}
 	from := t.start &^ (pageSize - 1)
