@@ -48,7 +48,7 @@ func (s *Set) Allows(level uint32, what string) error {
 // HasLevel is like Allows, but a standalone node returns an error too.
 func (s *Set) HasLevel(level uint32, what string) error {
 	if lowest, _ := s.Levels(); s.o.Cluster == nil && level > max(lowest, s.allowed.Load()) {
-		return fmt.Errorf("ERR %s is not available yet: to enable it, run millrace cluster upgrade", what)
+		return fmt.Errorf("ERR %s is not available yet: to enable it, run millrace cluster upgrade, which prevents a downgrade", what)
 	}
 	return s.Allows(level, what)
 }
