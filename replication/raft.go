@@ -159,7 +159,7 @@ func bootstrap(s Stores, c raft.Configuration) (begun bool, err error) {
 	return true, s.Log.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(c)})
 }
 
-// maxAppendEntries is the maximum number of entries per append to a follower. Each may be up to maxEntryBytes.
+// maxAppendEntries is the maximum number of entries that Raft puts into an append. Each may be up to maxEntryBytes.
 const maxAppendEntries = 16
 
 func (p *Partition) raftConfig(id raft.ServerID) *raft.Config {

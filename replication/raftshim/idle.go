@@ -61,6 +61,7 @@ func (p *idlePipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft
 	if p.shim.sidelined() {
 		return nil, errSidelined
 	}
+	p.shim.extendAppend(args)
 	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
