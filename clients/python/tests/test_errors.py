@@ -35,7 +35,7 @@ class ErrorCodes(unittest.TestCase):
             "unknown command 'XQ.JOB', with args beginning with: ": True,
             "syntax error": True,
             "XQ.ACK requires Millrace 0.6.0 on all nodes, but n1:1 runs 0.5.0": True,
-            "XQ.ACK becomes available within an hour": True,
+            "XQ.ACK becomes available within an hour; to enable it now, run millrace cluster upgrade": True,
             "no such key": False,
         }.items():
             self.assertEqual(is_unsupported(redis.ResponseError(text)), want, text)
