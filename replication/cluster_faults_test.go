@@ -117,12 +117,14 @@ func searchFault(t *testing.T, fault rafttest.Fault, seed uint64) {
 	endClients := sync.OnceFunc(s.clients.end)
 	defer endClients()
 	events := []func(){s.transferLeadership, s.deposeLeader, s.leaveFollowerBehind}
-	for round, hits := 0, 0; round < 2*len(events) || hits == 0; round++ {
+	cycle := 2 * len(events)
+	for round, hits := 0, 0; round < cycle || hits == 0; round++ {
 		if round == 100 {
 			t.Fatal("the fault never struck")
 		}
+		// The odds repeat with each cycle. If they kept falling, a rare call could escape the fault in all rounds.
 		for _, m := range s.nodes {
-			s.faults[m.node].Inject(fault, 1+s.rng.IntN(3), 1+s.rng.IntN(1+round))
+			s.faults[m.node].Inject(fault, 1+s.rng.IntN(3), 1+s.rng.IntN(1+round%cycle))
 		}
 		s.changeMembers(s.awaitLeader())
 		s.pause(300 * time.Millisecond)

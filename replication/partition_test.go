@@ -27,6 +27,9 @@ import (
 
 func TestMain(m *testing.M) {
 	suite.Tune()
+	if suite.Race {
+		suite.Serialize()
+	}
 	waittest.RaiseParallelism()
 	goleak.VerifyTestMain(m)
 }
