@@ -14,6 +14,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -89,9 +91,15 @@ func startMillraceHosts(t *testing.T) *failoverSetup {
 }
 
 func (h millraceHosts) signal(host int, sig syscall.Signal) {
-	if err := syscall.Kill(h.nodes[host].Pid(), sig); err != nil {
-		h.t.Fatal(err)
+	must.OK(h.t, signalProcess(got(os.FindProcess(h.nodes[host].Pid()))(h.t), sig))
+}
+
+// signalProcess sends a signal. After SIGSTOP it blocks until the process has stopped.
+func signalProcess(p *os.Process, sig syscall.Signal) error {
+	if sig == syscall.SIGSTOP {
+		return node.Suspend(p)
 	}
+	return p.Signal(sig)
 }
 
 func (h millraceHosts) shutDown(host int) { h.nodes[host].stop() }
@@ -174,9 +182,7 @@ func (h *redisHosts) add(host int, config string, args ...string) string {
 
 func (h *redisHosts) signal(host int, sig syscall.Signal) {
 	for _, d := range h.daemons[host] {
-		if err := d.process.Signal(sig); err != nil {
-			h.t.Fatal(err)
-		}
+		must.OK(h.t, signalProcess(d.process, sig))
 	}
 }
 

@@ -8,6 +8,12 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
+type discardingPipeline struct{ raft.AppendPipeline }
+
+func (discardingPipeline) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	return nil, nil
+}
+
 func TestLaggingFollowerGetsLongAppends(t *testing.T) {
 	for name, row := range map[string]struct {
 		first, term, commit uint64
@@ -27,7 +33,9 @@ func TestLaggingFollowerGetsLongAppends(t *testing.T) {
 			must.OK(t, store.StoreLog(entry(i)))
 		}
 		args := &raft.AppendEntriesRequest{Term: row.term, LeaderCommitIndex: row.commit, Entries: []*raft.Log{entry(row.first)}}
-		(&Shim{opts: Options{Log: store}}).extendAppend(args)
+		pipeline := &idlePipeline{AppendPipeline: discardingPipeline{}, shim: &Shim{opts: Options{Log: store, Links: new(Links)}}}
+		_, err := pipeline.AppendEntries(args, nil)
+		must.OK(t, err)
 		if n := len(args.Entries); n != row.want || args.Entries[n-1].Index != row.first+uint64(n-1) {
 			t.Errorf("%s: %d entries, up to %d", name, n, args.Entries[n-1].Index)
 		}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
@@ -236,8 +237,10 @@ func TestKillThenPowerLoss(t *testing.T) {
 func TestCrashWhileOpening(t *testing.T) {
 	rng := newRand(t)
 	mem := newMem(t)
+	var wasTorn atomic.Bool
 	torn := func(op vfs.Op) error {
 		if op.Kind == vfs.OpWrite && op.N > 50000 && op.N < 64<<10 { // not a small write with its padding
+			wasTorn.Store(true)
 			return &vfs.ShortWrite{N: 30000, Err: vfs.ErrStopped}
 		}
 		return nil
@@ -245,6 +248,9 @@ func TestCrashWhileOpening(t *testing.T) {
 	l := mustOpen(t, vfs.WithFaults(mem, torn), dir, smallLog())
 	want := newModel()
 	may := run(t, l, want, lifecycle())
+	if !wasTorn.Load() {
+		t.Fatal("no write was torn")
+	}
 	for n := 0; ; n++ {
 		found := mem.KillProcess()
 		l, err := log.Open(stopAt(found, n), dir, smallLog())
