@@ -25,7 +25,7 @@ type Broker struct {
 	Remember time.Duration
 	// MaxLen and MaxAge limit the retention of each topic; 0 means unlimited. Millrace deletes only messages that all groups have
 	// acknowledged, and none while there is no group. Redis does not support MaxAge, and deletes the oldest messages beyond MaxLen
-	// even if they are unread.
+	// even if they are unread. The limits replace the topic's settings when the broker first publishes to it.
 	MaxLen int64
 	MaxAge time.Duration
 	// MaxBytes is like MaxLen, for the stored size. At Refuse messages or RefuseBytes, a topic rejects
@@ -116,7 +116,7 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message, ids []st
 			err = b.add(ctx, has, msgs[:n], stored)
 		}
 		if err != nil {
-			return b.markUncertain(has, b.explain(ctx, err, msgs[:n]))
+			return b.explain(ctx, err, msgs[:n])
 		}
 		msgs, stored = msgs[n:], stored[n:]
 	}
@@ -149,6 +149,13 @@ func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Me
 	if err != nil {
 		return err
 	}
+	if err := b.addConfigured(ctx, has, l, msgs, stored); err != nil {
+		return b.markUncertain(has, err)
+	}
+	return nil
+}
+
+func (b *Broker) addConfigured(ctx context.Context, has *capabilities, l layout, msgs []messaging.Message, stored []string) (err error) {
 	client, sent := b.clientFor(payloadSize(msgs))
 	defer sent()
 	if l.sharded() {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -149,6 +148,6 @@ func (m *member) markSuspects(ctx context.Context, ds []*messaging.Delivery) {
 	}
 	for i, reply := range replies {
 		text := fieldsOf(reply.(*redis.Cmd).Val()).text("error")
-		last[i].Suspect = text == "" || strings.HasPrefix(text, "timed out: not acknowledged") || strings.HasPrefix(text, "abandoned:")
+		last[i].Suspect = !errcode.IsFromWorker(text)
 	}
 }

@@ -1,11 +1,11 @@
 package xq
 
 import (
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -40,9 +40,7 @@ func (j Job) Active() bool {
 }
 
 // FailureReported reports whether the last failed attempt is known to have ended with a report of its worker, and so not in a crash.
-func (j Job) FailureReported() bool {
-	return j.Error != "" && !strings.HasPrefix(j.Error, "timed out: not acknowledged") && !strings.HasPrefix(j.Error, "abandoned:")
-}
+func (j Job) FailureReported() bool { return errcode.IsFromWorker(j.Error) }
 
 // Job returns the state of a job.
 func (c Client) Job(stream, group, id string) (Job, error) {
