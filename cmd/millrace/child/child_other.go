@@ -15,5 +15,7 @@ func Command(ctx context.Context, program string, args ...string) *exec.Cmd {
 
 func terminate(p *os.Process) error { return p.Kill() }
 
+func watch(int) (release func()) { return func() {} }
+
 // WasInterrupted is false on systems without signals.
 func WasInterrupted(*os.ProcessState) bool { return false }

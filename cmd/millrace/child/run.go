@@ -22,20 +22,22 @@ func Run(cmd *exec.Cmd) (stopped bool, err error) {
 		stopped = true
 		return terminate(cmd.Process)
 	}
-	if err := start(cmd); err != nil {
+	release, err := start(cmd)
+	if err != nil {
 		return false, err
 	}
+	defer release()
 	defer awaited.pids.Delete(cmd.Process.Pid)
 	err = cmd.Wait()
 	return stopped, err
 }
 
-func start(cmd *exec.Cmd) error {
+func start(cmd *exec.Cmd) (release func(), _ error) {
 	awaited.starting.RLock()
 	defer awaited.starting.RUnlock()
-	err := cmd.Start()
-	if err == nil {
-		awaited.pids.Store(cmd.Process.Pid, nil)
+	if err := cmd.Start(); err != nil {
+		return nil, err
 	}
-	return err
+	awaited.pids.Store(cmd.Process.Pid, nil)
+	return watch(cmd.Process.Pid), nil
 }
