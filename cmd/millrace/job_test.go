@@ -55,6 +55,27 @@ func TestJobShowAndCancel(t *testing.T) {
 	})
 }
 
+func TestJobCancelFollowsARedrive(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XQ.NACK q g c FAIL IDS 1 2-1", 1, "job cancel q 2-1", "already finished"},
+		{"XDEL q 2-1; XQ.REDRIVE {q}.dead q g - +", 0, "job show q 2-1", "redriven as"},
+		{"ACL SETUSER ann on nopass ~q +xq.abort +xdel", 1, "job cancel q 2-1 --user ann", "canceled 0 jobs"},
+		{"", 0, "job cancel q 2-1", "Canceled 1 job."},
+		{"", 4, "job wait q 2-1 --timeout 1s", "cancelled"},
+		{"", 1, "job cancel missing 2-1", "in no work queue"},
+	})
+}
+
+func TestDurationOfASettingCanBeZero(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XACK q g 1-1", 0, "group set q g --history 0 --backoff 0s,0s", "Changed"},
+		{"", 0, "job show q 1-1", "unknown"},
+		{"", 64, "group set q g --ack-wait 0", "at least"},
+		{"", 64, "group set q g --history 5", "with a unit"},
+		{"", 64, "stream set q --max-age 0", "at least"},
+	})
+}
+
 func TestJobWaitExitsWithTheOutcome(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"", 6, "job wait q 1-1 --timeout 50ms", "still running"},

@@ -85,7 +85,7 @@ func (f *settingFlags) parse() (change admin.Settings, _ error) {
 func parseSetting(o *queueopts.Option, i int, text string) ([]display.Text, error) {
 	switch o.Separator {
 	case "":
-		value, err := parseSettingValue(o.Values[i].Kind, text)
+		value, err := parseSettingValue(o.Values[i], text)
 		return []display.Text{value}, err
 	case "/":
 		count, window, err := parseRate(text)
@@ -97,14 +97,14 @@ func parseSetting(o *queueopts.Option, i int, text string) ([]display.Text, erro
 	if !ok {
 		return nil, fmt.Errorf("must have two parts, separated by %q", o.Separator)
 	}
-	first, firstErr := parseSettingValue(o.Values[0].Kind, left)
-	second, secondErr := parseSettingValue(o.Values[1].Kind, right)
+	first, firstErr := parseSettingValue(o.Values[0], left)
+	second, secondErr := parseSettingValue(o.Values[1], right)
 	return []display.Text{first, second}, cmp.Or(firstErr, secondErr)
 }
 
-func parseSettingValue(kind queueopts.Kind, text string) (_ display.Text, err error) {
+func parseSettingValue(v queueopts.Value, text string) (_ display.Text, err error) {
 	var n int64
-	switch kind {
+	switch v.Kind {
 	case queueopts.Count:
 		n, err = strconv.ParseInt(text, 10, 64)
 		if err != nil || n < 0 {
@@ -113,6 +113,10 @@ func parseSettingValue(kind queueopts.Kind, text string) (_ display.Text, err er
 	case queueopts.Bytes:
 		n, err = config.ParseSize(text)
 	case queueopts.Millis:
+		// A maximum age of 0 would delete entries, although it looks like "no limit".
+		if d, err := time.ParseDuration(strings.TrimSpace(text)); err == nil && d == 0 && v.Min == 0 && v.Flag != "max-age" {
+			return "0", nil
+		}
 		var d time.Duration
 		d, err = parseLength(strings.TrimSpace(text))
 		n = d.Milliseconds()

@@ -45,8 +45,16 @@ func (j Job) String() string {
 	t := table{
 		{"id", j.ID}, {"group", j.Group.String()}, {"state", j.State}, {"attempts", formatOptional(j.Attempts)},
 		{"consumer", j.Consumer.String()}, {"due", formatTime(j.DueMs)}, {"finished", formatTime(j.FinishedMs)},
-		{"error", j.Error.String()}, {"progress", formatOptional(j.Progress)}, {"result", formatOptional(j.Result)},
+		{"progress", formatOptional(j.Progress)}, {"result", formatOptional(j.Result)},
 		{"dead letter", j.DeadID}, {"redriven as", j.RedrivenAs},
+	}
+	label := "error"
+	for line := range strings.Lines(string(j.Error)) { // often a stack trace
+		line = strings.TrimRight(line, "\r\n")
+		if line != "" {
+			t = append(t, []string{label, display.Text(strings.ReplaceAll(line, "\t", "    ")).String()})
+			label = ""
+		}
 	}
 	return slices.DeleteFunc(t, func(row []string) bool { return row[1] == "" }).String()
 }
@@ -59,16 +67,20 @@ type JobRef struct {
 	ByName bool
 }
 
+func (a *Admin) workQueues(ctx context.Context, stream string) ([]xq.Group, error) {
+	info, err := a.XQ(ctx).Info(stream)
+	return slices.DeleteFunc(info.Groups, func(g xq.Group) bool {
+		_, isQueue := queueopts.Get(g.Settings, "ACKWAIT")
+		return !isQueue
+	}), err
+}
+
 // chooseQueue returns group or, if that is empty, the only work queue of a stream.
 func (a *Admin) chooseQueue(ctx context.Context, stream, group string) (string, error) {
 	if group != "" {
 		return group, nil
 	}
-	info, err := a.XQ(ctx).Info(stream)
-	queues := slices.DeleteFunc(info.Groups, func(g xq.Group) bool {
-		_, isQueue := queueopts.Get(g.Settings, "ACKWAIT")
-		return !isQueue
-	})
+	queues, err := a.workQueues(ctx, stream)
 	switch {
 	case errcode.Is(err, errcode.NoSuchKey):
 		return "", client.NoStream(stream)
@@ -143,6 +155,12 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, ids []string) (Do
 	var others []string
 	for i, ok := range canceled {
 		if !ok {
+			ok, err = a.cancelRedriven(ctx, stream, ids[i])
+		}
+		if err != nil && !errcode.Is(err, errcode.NoPerm, errcode.NoSuchKey) {
+			return Done{}, fmt.Errorf("check whether job %s was redriven: %w", ids[i], err)
+		}
+		if !ok {
 			others = append(others, ids[i])
 		}
 	}
@@ -151,4 +169,28 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, ids []string) (Do
 		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
 	}
 	return done(len(ids), "Canceled %s.", count), nil
+}
+
+// cancelRedriven cancels the jobs that redrives have added in the place of a dead one, and reports whether it did.
+func (a *Admin) cancelRedriven(ctx context.Context, stream, id string) (bool, error) {
+	queues, err := a.workQueues(ctx, stream)
+	if err != nil {
+		return false, err
+	}
+	var successors []string
+	for _, g := range queues {
+		j, err := a.XQ(ctx).Job(stream, string(g.Name), id)
+		for err == nil && j.RedrivenAs != "" {
+			successors = append(successors, j.RedrivenAs)
+			j, err = a.XQ(ctx).Job(stream, string(g.Name), j.RedrivenAs)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	if successors == nil {
+		return false, nil
+	}
+	canceled, err := a.XQ(ctx).Abort(stream, successors...)
+	return slices.Contains(canceled, true), err
 }

@@ -13,3 +13,11 @@ func TestListsShowTheMessageOfAStackTrace(t *testing.T) {
 		}
 	}
 }
+
+func TestStackTraceOfAJobIsIndentedAndEscaped(t *testing.T) {
+	j := Job{State: "dead", Error: "bad\x1b\r\n\tat f\n\nstate  done\n"}
+	want := "state  dead\nerror  bad\\x1b\n           at f\n       state  done\n"
+	if got := j.String(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

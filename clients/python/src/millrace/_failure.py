@@ -56,7 +56,7 @@ def summarize(error: BaseException) -> str:
         return type(error).__name__
     if type(error).__name__.endswith("RemoteTraceback"):  # a process pool sends the causes as one text, with stacks
         text = "\n".join(line for line in text.splitlines() if _MESSAGE.match(line))
-    return _head(text, MAX_SUMMARY_BYTES)
+    return _head(text.removeprefix("millrace._job."), MAX_SUMMARY_BYTES)
 
 
 def describe(error: BaseException) -> str:
