@@ -228,7 +228,7 @@ XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-schedule
 | ` + "`pending`" + ` | jobs delivered or redriven, and not yet acknowledged |
 | ` + "`in-flight`" + ` | pending jobs that a consumer owns |
 | ` + "`held`, `waiting`" + ` | pending jobs waiting for a retry, and redriven ones that ORDERBY blocks |
-| ` + "`parked`" + ` | pending jobs that have [failed permanently](../build/queues.md#parked-jobs). The other pending jobs are ready for redelivery |
+| ` + "`parked`" + ` | pending jobs that have [failed permanently](queues.md#parked-jobs). The other pending jobs are ready for redelivery |
 | ` + "`backlog` | the work to scale on: `lag` + `pending` - `held` - `parked`; during a pause, `in-flight`" + ` |
 | ` + "`lag-blocked` | the part of `lag`" + ` whose values are held back by ORDERBY, KEYLIMIT or KEYRATE |
 | ` + "`oldest-ms`" + ` | the age of the oldest pending job |
@@ -301,9 +301,10 @@ func pageSettings() string {
 	var b strings.Builder
 	b.WriteString("\n### Queue settings\n\nXQ.SET and XQ.ALTER accept these settings in any order. Only FILTER can be repeated. Times are in milliseconds.\n" +
 		"An exclusion is listed with only one of its two settings. [XQ.SET](#xqset) has further limits.\n" +
-		"A topic rejects GROUPIDLE, and its ORDERBY or FAIRBY must name its KEY.\n")
+		"A topic rejects GROUPIDLE, and its ORDERBY or FAIRBY must name its KEY.\n" +
+		"[Queue settings](queue-settings.md) gives each setting's default, and its name in the command line, the API and the libraries.\n")
 	for i, table := range []queueopts.Table{queueopts.Stream, queueopts.Group} {
-		fmt.Fprintf(&b, "\n| %s setting | range | needs | flag | API field | since |\n|---|---|---|---|---|---|\n", []string{"stream", "group"}[i])
+		fmt.Fprintf(&b, "\n| %s setting | range | needs | since |\n|---|---|---|---|\n", []string{"stream", "group"}[i])
 		for _, o := range table {
 			fmt.Fprintf(&b, "| %s |\n", strings.Join(settingCells(o), " | "))
 		}
@@ -313,7 +314,7 @@ func pageSettings() string {
 
 func settingCells(o *queueopts.Option) []string {
 	syntax := o.Token
-	var ranges, needs, flags, fields []string
+	var ranges, needs []string
 	add := func(to *[]string, applies bool, text string) {
 		if applies {
 			*to = append(*to, text)
@@ -323,8 +324,6 @@ func settingCells(o *queueopts.Option) []string {
 		syntax += " " + cmp.Or(v.Name, string(v.Kind))
 		add(&ranges, v.Max == queueopts.NoLimit, fmt.Sprint(v.Min, " or more"))
 		add(&ranges, v.Max > 0 && v.Max < queueopts.NoLimit, fmt.Sprint(v.Min, " to ", v.Max))
-		add(&flags, v.Flag != "", "`--"+v.Flag+"`")
-		add(&fields, v.API != "", "`"+v.API+"`")
 	}
 	add(&needs, o.Queue, "ACKWAIT")
 	add(&needs, o.Needs != nil, strings.Join(o.Needs, " or "))
@@ -332,7 +331,7 @@ func settingCells(o *queueopts.Option) []string {
 	add(&needs, o.PerShard, "on a topic, PERSHARD")
 	return []string{
 		"`" + strings.TrimSpace(syntax) + "`", strings.Join(ranges, "; "), strings.Join(needs, "; "),
-		strings.Join(flags, ", "), strings.Join(fields, ", "), strings.TrimSuffix(feature.VersionOf(max(o.Level, feature.Queues)), ".0"),
+		strings.TrimSuffix(feature.VersionOf(max(o.Level, feature.Queues)), ".0"),
 	}
 }
 

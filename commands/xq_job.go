@@ -21,7 +21,7 @@ var xqJob = Parsed(Command{
 	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
 		"and `revision`. What does not apply is null. `NAME` selects a schedule or, with HISTORY, the latest job that it has added. " +
 		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
-		"(0 for none), and in MULTI and scripts, it returns the current state. See [Job status and results](../build/jobs.md).",
+		"(0 for none), and in MULTI and scripts, it returns the current state. See [Job status and results](jobs.md).",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
 	Level: feature.JobRecords,
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "oneof", Args: []Argument{

@@ -20,7 +20,7 @@ var xqSchedule = ParsedAt(Command{
 	Summary: "Schedules an entry to be added to a stream, once or repeatedly. Creates the key if it doesn't exist.",
 	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. It keeps its due " +
 		"time if the `CRON` rule and zone are unchanged, or with `KEEPDUE` if the interval is. `EVERY` must be at least 1000. " +
-		"See [cron schedules](../build/queues.md#cron-schedules).",
+		"See [cron schedules](queues.md#cron-schedules).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries.",
 	Level: 2,
 	Forms: []Form{{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions}},

@@ -15,8 +15,8 @@ var xqSet = Command{
 	Name:    "xq.set",
 	Syntax:  "XQ.SET key [setting ...] [FORCE] | XQ.SET key GROUP group [setting ...]",
 	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
-	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off, except HISTORY and HISTORYBYTES; XQ.ALTER keeps them. [Work " +
-		"queues](../build/queues.md#retries-and-other-group-settings) explains each option, and [queue settings](#queue-settings) lists their syntax and ranges. " +
+	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off, except HISTORY and HISTORYBYTES; XQ.ALTER keeps them. [Queue " +
+		"settings](queue-settings.md) explains each option, and the [tables below](#queue-settings) list their syntax and ranges. " +
 		"The maximum of ACKWAIT, 30 days, also applies to DELAY in XQ.NACK. GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
 		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then deletes every entry.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
