@@ -26,7 +26,7 @@ func documentedRules(t *testing.T, page, user string) string {
 func TestDocumentedUsersCannotDisturbOtherClients(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t, serve(t, t.TempDir()).Addr)
-	for user, page := range map[string]string{"look": "run/console.md", "shop": "run/security.md", "worker": "build/workers.md"} {
+	for user, page := range map[string]string{"look": "run/console.md", "shop": "run/security.md", "worker": "reference/workers.md"} {
 		sh.do("ACL SETUSER " + user + " on " + documentedRules(t, page, user))
 		for _, command := range []string{"CLIENT PAUSE 1", "CLIENT KILL ID 1", "CLIENT LIST"} {
 			if sh.do("ACL DRYRUN "+user+" "+command) == "OK" {
@@ -38,7 +38,7 @@ func TestDocumentedUsersCannotDisturbOtherClients(t *testing.T) {
 
 func TestCLIConsumesWithTheDocumentedWorker(t *testing.T) {
 	onEachKind(t, "topic stream", func(sh *shell) {
-		rules := strings.ReplaceAll(documentedRules(sh.T, "build/workers.md", "worker"), "jobs", "s")
+		rules := strings.ReplaceAll(documentedRules(sh.T, "reference/workers.md", "worker"), "jobs", "s")
 		sh.do("ACL SETUSER worker on >x " + rules)
 		sh.do("XADD s * k 1")
 		const consume = "millrace consume s -g crew --count 1 --exec true --user worker --password x "

@@ -3,9 +3,12 @@
 package integration
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
@@ -40,7 +43,33 @@ func TestWorkersInOtherLanguagesGoOn(t *testing.T) {
 			onStreamAndTopic(t, func(t *testing.T, p *process, data string) {
 				workerRecovers(t, p, data, dir, c.language, c.file, c.interpreter)
 			})
+			if c.language != "ruby" {
+				t.Run("guide", func(t *testing.T) { producerGetsResult(t, dir, c.language, c.file, c.interpreter) })
+			}
 		})
+	}
+}
+
+// producerGetsResult runs the worker and then the producer from the guide to the worker packages.
+func producerGetsResult(t *testing.T, dir, language, file, interpreter string) {
+	p := serve(t, t.TempDir())
+	page := strings.ReplaceAll(string(got(os.ReadFile("../docs/build/workers.md"))(t)), "127.0.0.1:6379", p.Addr)
+	blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page, -1)
+	if len(blocks) != 2 {
+		t.Fatalf("the page has %d programs, want a worker and a producer", len(blocks))
+	}
+	program := func(name, code string) *exec.Cmd {
+		path := filepath.Join(dir, name+filepath.Ext(file))
+		must.OK(t, os.WriteFile(path, []byte(code), 0o600))
+		return exec.Command(interpreter, path)
+	}
+	startCommand(t, program("mailer", blocks[0][1]))
+	c := p.client()
+	waittest.Until(t, "the worker has set the retention", func() bool {
+		return strings.Contains(fmt.Sprint(c.Do(t.Context(), "XQ.INFO", "mails").Val()), "MAXAGE")
+	})
+	if out, err := program("producer", blocks[1][1]).CombinedOutput(); err != nil || string(out) != "sent to ann@example.com\n" {
+		t.Errorf("the producer printed %q, %v", out, err)
 	}
 }
 
@@ -54,7 +83,11 @@ func workerRecovers(t *testing.T, p *process, data, baseDir, language, file, int
 	mustDo(t, c, "XREADGROUP", "GROUP", "crew", "dead", "STREAMS", "jobs", ">")
 	add("bob")
 
-	code := codeOn(t, queuesPage, language, "127.0.0.1:6379", p.Addr)
+	page := queuesPage
+	if language == "ruby" {
+		page = queuesReference
+	}
+	code := codeOn(t, page, language, "127.0.0.1:6379", p.Addr)
 	if err := os.WriteFile(filepath.Join(baseDir, file), []byte(code), 0o600); err != nil {
 		t.Fatal(err)
 	}

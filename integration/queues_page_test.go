@@ -13,12 +13,16 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-const queuesPage = "../docs/build/queues.md"
+const (
+	queuesPage      = "../docs/build/queues.md"
+	queuesReference = "../docs/reference/queues.md"
+)
 
 // Every example command on the manual's work queue pages runs, in order.
 func TestExamplesOfWorkQueuesRun(t *testing.T) {
 	t.Parallel()
 	runQueueExamples(t, queuesPage)
+	runQueueExamples(t, queuesReference)
 	runQueueExamples(t, "../docs/build/jobs.md")
 }
 
@@ -51,7 +55,7 @@ func runQueueExamples(t *testing.T, path string) {
 }
 
 const workerImports = `package main
-import ("context"; "fmt"; "log"; "os/signal"; "syscall")
+import ("context"; "fmt"; "log"; "os/signal"; "syscall"; "time")
 import "github.com/millrace-io/millrace/messaging"
 import "github.com/millrace-io/millrace/messaging/millrace"
 `
@@ -73,7 +77,11 @@ func TestWorkerOfThePageRuns(t *testing.T) {
 				worker := runCode(t, code)
 				c := p.client()
 				mustDo(t, c, job...)
-				if line, err := worker.ReadString('\n'); line != "mail ann\n" {
+				line, err := worker.ReadString('\n')
+				if line == "mail eve\n" { // the program's own job
+					line, err = worker.ReadString('\n')
+				}
+				if line != "mail ann\n" {
 					t.Errorf("the worker says %q, %v", line, err)
 				}
 				waittest.Until(t, "the job is acknowledged", func() bool { return got(c.XPending(t.Context(), "jobs", "crew").Result())(t).Count == 0 })
