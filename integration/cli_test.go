@@ -164,10 +164,12 @@ func wantNumbered(t *testing.T, printed string, count int) {
 func TestCLIPageRuns(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "starts the program for each example")
 	onEachKind(t, "stream", func(sh *shell) {
-		page, err := os.ReadFile("../docs/build/cli.md")
+		guide, err := os.ReadFile("../docs/build/cli.md")
+		must.OK(sh, err)
+		reference, err := os.ReadFile("../docs/reference/cli.md") // its examples continue those of the guide
 		must.OK(sh, err)
 		script := "set -ex\n"
-		for line := range strings.Lines(string(page)) {
+		for line := range strings.Lines(string(guide) + string(reference)) {
 			if command, ok := strings.CutPrefix(line, "    $ "); ok {
 				script += command
 			}
