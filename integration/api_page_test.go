@@ -92,11 +92,12 @@ func TestAPIWorkerOfThePage(t *testing.T) {
 	worker := runCode(t, codeOn(t, apiPage, "go", address(apiNode), address(p.console())))
 	c := p.client()
 	mustDo(t, c, "XADD", "jobs", "*", "task", "mail", "to", "ann")
-	if line, err := worker.ReadString('\n'); line != "mail ann\n" {
+	if line, err := worker.ReadString('\n'); line != "task=mail to=ann \n" {
 		t.Errorf("the worker says %q, %v", line, err)
 	}
 	waittest.Until(t, "the job is acknowledged", func() bool {
 		pending, err := c.XPending(t.Context(), "jobs", "crew").Result()
 		return err == nil && pending.Count == 0
 	})
+	waittest.Until(t, "retention deletes the job", func() bool { return got(c.XLen(t.Context(), "jobs").Result())(t) == 0 })
 }
