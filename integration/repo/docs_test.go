@@ -61,7 +61,7 @@ func TestCodeNamesPagesThatAreThere(t *testing.T) {
 	}
 }
 
-// The code on the page about patterns is that of examples, which run as tests. A whole program there is the file of an Example, but
+// The code on the pages about patterns is that of examples, which run as tests. A whole program there is the file of an Example, but
 // for the address of the server.
 func TestCodeOfPatternsIsTested(t *testing.T) {
 	t.Chdir(root)
@@ -72,7 +72,8 @@ func TestCodeOfPatternsIsTested(t *testing.T) {
 	for _, file := range filesBelow(t, "messaging", "example_test.go") {
 		examples.WriteString(output.ReplaceAllString(plain(textOf(t, "messaging/"+file)), ""))
 	}
-	parts := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(textOf(t, "docs/build/patterns.md"), -1)
+	pages := textOf(t, "docs/build/patterns.md") + textOf(t, "docs/reference/patterns.md")
+	parts := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(pages, -1)
 	if len(parts) == 0 {
 		t.Error("the page has no code")
 	}

@@ -62,7 +62,7 @@ func Example() {
 
 	// A projection: the hash "balances" holds the balance of every account.
 	projection := messaging.Consumer{
-		Broker: broker, Topics: []string{"accounts"}, Group: "balances",
+		Broker: broker, Topics: []string{"accounts"}, Group: "balances", Retry: messaging.Retry{Attempts: 5},
 		Handler: messaging.JSON(func(ctx context.Context, m messaging.Message, b Booked) error {
 			err := broker.Once(ctx, "balances", m, time.Hour, func(tx redis.Pipeliner) error {
 				return tx.HIncrBy(ctx, "balances", m.Key, b.Cents).Err()

@@ -23,7 +23,7 @@ func Example() {
 	broker, replies := &memory.Broker{}, &memory.Broker{}
 
 	worker := messaging.Consumer{
-		Broker: broker, Topics: []string{"prices"}, Group: "pricing",
+		Broker: broker, Topics: []string{"prices"}, Group: "pricing", Retry: messaging.Retry{Attempts: 5},
 		Handler: request.Reply(replies, price),
 	}
 	service := messaging.Managed{Run: worker.Run}

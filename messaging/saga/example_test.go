@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/eventstore"
@@ -51,6 +52,8 @@ func Example() {
 			{Name: "flight", Do: book, Undo: cancel},
 			{Name: "card", Do: charge, Undo: cancel},
 		},
+		Worker: messaging.Consumer{Retry: messaging.Retry{Attempts: 5}}, // for each step
+		Keep:   7 * 24 * time.Hour,
 	}
 	if err := trips.Start(ctx, "ann", Trip{Cents: 90000}); err != nil {
 		log.Fatal(err)
