@@ -1,9 +1,7 @@
 package workers
 
 import (
-	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log"
 	"os"
@@ -186,25 +184,10 @@ func pythonDriver(t *testing.T) []string {
 func pythonWithSources(t *testing.T) []string {
 	suite.Heavy(t, suite.Gate, "needs Python; millrace consume runs the same scenarios")
 	track(t, pythonPackage+"/src/millrace/*.py", pythonPackage+"/tests/*.py", pythonPackage+"/README.md", errorsPage)
-	python, err := findPython()
-	if err != nil {
-		suite.Missing(t, "%v", err)
-	}
+	python := suite.Python(t)
 	// Without -B, new bytecode files would invalidate the cached result of go test.
 	return []string{"env", "PYTHONPATH=" + pythonPackage + "/src", python, "-B"}
 }
-
-// findPython returns the interpreter that clients/install has installed, or else the system's.
-var findPython = sync.OnceValues(func() (string, error) {
-	cache := cmp.Or(os.Getenv("XDG_CACHE_HOME"), os.Getenv("HOME")+"/.cache")
-	if python, err := exec.LookPath(cache + "/millrace-trials/python-tools/bin/python"); err == nil {
-		return python, nil
-	}
-	if _, err := output("", "python3", "-c", "import redis.asyncio"); err != nil {
-		return "", errors.New("needs Python with redis-py, which clients/install installs")
-	}
-	return "python3", nil
-})
 
 // track accesses files that only child processes read, so that go test reruns after they change.
 func track(t *testing.T, patterns ...string) {

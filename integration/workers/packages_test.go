@@ -83,7 +83,7 @@ func TestInstalledWorkerPackages(t *testing.T) {
 	const debianPython = "/usr/bin/python3"
 	nodeDriver(t)
 	pythonDriver(t)
-	python, _ := findPython() // pythonDriver has skipped the test without it
+	python := suite.Python(t)
 	if _, err := output("", debianPython, "-c", "import redis, ensurepip"); err != nil {
 		suite.Missing(t, "needs python3-redis and python3-venv")
 	}

@@ -1,0 +1,28 @@
+package suite
+
+import (
+	"cmp"
+	"os"
+	"os/exec"
+	"sync"
+	"testing"
+)
+
+// Python returns an interpreter that has redis-py: the one that clients/install has installed, or else
+// the system's. Without either, it calls Missing.
+func Python(t testing.TB) string {
+	t.Helper()
+	python, err := findPython()
+	if err != nil {
+		Missing(t, "needs Python with redis-py, which clients/install installs")
+	}
+	return python
+}
+
+var findPython = sync.OnceValues(func() (string, error) {
+	cache := cmp.Or(os.Getenv("XDG_CACHE_HOME"), os.Getenv("HOME")+"/.cache")
+	if python, err := exec.LookPath(cache + "/millrace-trials/python-tools/bin/python"); err == nil {
+		return python, nil
+	}
+	return "python3", exec.Command("python3", "-c", "import redis.asyncio").Run()
+})
