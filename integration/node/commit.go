@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -25,8 +24,7 @@ func ProgramOf(t testing.TB, commit string) string {
 	if !commitID.MatchString(commit) {
 		t.Fatalf("%q is not a commit ID", commit)
 	}
-	cache := filepath.Join(cmp.Or(os.Getenv("XDG_CACHE_HOME"), os.Getenv("HOME")+"/.cache"), "millrace-trials")
-	program := filepath.Join(cache, "millrace-"+commit)
+	program := filepath.Join(suite.CacheDir(), "millrace-"+commit)
 	if _, err := os.Stat(program); err == nil {
 		return program
 	}

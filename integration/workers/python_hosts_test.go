@@ -1,8 +1,6 @@
 package workers
 
 import (
-	"cmp"
-	"os"
 	"slices"
 	"testing"
 
@@ -14,7 +12,7 @@ import (
 func TestPythonVersions(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "repeats TestSuiteOfPythonPackage with three more installations")
 	pythonWithSources(t) // tracks the sources
-	cache := cmp.Or(os.Getenv("XDG_CACHE_HOME"), os.Getenv("HOME")+"/.cache") + "/millrace-trials"
+	cache := suite.CacheDir()
 	for _, interpreter := range []string{"/usr/bin/python3", cache + "/python-oldest/bin/python", cache + "/python-newest/bin/python"} {
 		versions, err := output("", interpreter, "-c", "import redis, sys; print(sys.version.split()[0], 'redis-py', redis.__version__, end='')")
 		if err != nil {

@@ -1,8 +1,6 @@
 package suite
 
 import (
-	"cmp"
-	"os"
 	"os/exec"
 	"sync"
 	"testing"
@@ -20,8 +18,7 @@ func Python(t testing.TB) string {
 }
 
 var findPython = sync.OnceValues(func() (string, error) {
-	cache := cmp.Or(os.Getenv("XDG_CACHE_HOME"), os.Getenv("HOME")+"/.cache")
-	if python, err := exec.LookPath(cache + "/millrace-trials/python-tools/bin/python"); err == nil {
+	if python, err := exec.LookPath(CacheDir() + "/python-tools/bin/python"); err == nil {
 		return python, nil
 	}
 	return "python3", exec.Command("python3", "-c", "import redis.asyncio").Run()
