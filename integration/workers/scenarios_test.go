@@ -43,6 +43,8 @@ var scenarios = []scenario{
 	{name: "worker is killed", run: killedWorker},
 	{name: "settings of the operator are kept", run: operatorSettings, notInGo: "it replaces them"},
 	{name: "documented rights", run: documentedRights, quick: true},
+	{name: "rejected acknowledgment uses up the attempt", run: rejectedAck, packagesOnly: true, notInGo: "it needs whole ACL categories"},
+	{name: "denied dead-letter queue is named", run: deniedDeadLetters, packagesOnly: true, notInGo: "it needs whole ACL categories"},
 	{name: "add with ID, delay and cron", run: addOptions, quick: true, packagesOnly: true},
 	{name: "failover by URL, leader is killed", failover: &failover{}},
 	{name: "failover by URL, own node is killed", failover: &failover{restart: true}},
@@ -407,6 +409,27 @@ func documentedRights(q *queue) {
 	q.wantCounts(counts{"dead": 1, "consumers": 1})
 	if strings.Contains(q.output(), "NOPERM") {
 		q.t.Error("the worker lacks a right")
+	}
+}
+
+// Otherwise the job would run again at each restart of the worker, without a limit.
+func rejectedAck(q *queue) {
+	q.settings.Concurrency = 2
+	logInWith(q, "worker", releasedWorker+" -xack")
+	id := q.add("a", "ok")
+	q.start().awaitExit(1)
+	q.wantEvents("a", "START a 1", "END a")
+	if job := pairs(q.do("XQ.JOB", q.settings.Stream, group, id)); job["attempts"] != int64(1) {
+		q.t.Errorf("the job has run once, but is %v", job)
+	}
+}
+
+func deniedDeadLetters(q *queue) {
+	q.settings.MaxAttempts = 3
+	logInWith(q, "worker", releasedWorker+" resetkeys ~jobs")
+	q.start().awaitExit(1)
+	if !strings.Contains(q.output(), "{"+q.settings.Stream+"}.dead") {
+		q.t.Error("the error does not name the key")
 	}
 }
 

@@ -274,7 +274,7 @@ export class Consumer {
         }
         this.#report(error)
         if (isFatal(error)) {
-          break
+          return // the jobs stay held: leave would release them as if they had never run
         }
       }
       await pause(retryPause(failures), signal)

@@ -86,6 +86,10 @@ export class Group {
       if (textOf(error).endsWith('add PERSHARD')) {
         throw new Error(`${textOf(error)} with the option perShard`, { cause: error })
       }
+      if (error instanceof Error && /^NOPERM.* key$/.test(error.message) && words.includes('DEADLETTER')) {
+        const dead = String(words[words.indexOf('DEADLETTER') + 2])
+        error.message += `: the worker also needs write access to the dead-letter queue "${dead}"`
+      }
       const option = (['history', 'historyBytes'] as const).find(name => this.#named[name] !== undefined)
       throw option ? needingUpgrade(`the option ${option}`, error) : error
     }

@@ -103,6 +103,9 @@ class Group:
                 raise needs_upgrade(f"the option {self._settings.newest}") from error
             if "PERSHARD" in str(error):
                 error.args = (f"{error}; the worker's option for PERSHARD is per_shard",)
+            if code(error) == "NOPERM" and "DEADLETTER" in options and str(error).endswith("key"):
+                dead = options[options.index("DEADLETTER") + 2]
+                error.args = (f"{error}: the worker also needs write access to the dead-letter queue {dead!r}",)
             raise
 
     def _changes(self, is_queue: bool) -> Command:

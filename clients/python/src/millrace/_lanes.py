@@ -3,6 +3,8 @@
 import asyncio
 from collections.abc import Callable
 
+import redis
+
 from ._gate import gate
 from ._group import Group
 from ._handler import Runner
@@ -66,12 +68,16 @@ class Lanes:
         self._on_done(task)
 
     async def _run(self, lane: Lane, earlier_deliveries: set[asyncio.Task[None]], owns_gate: bool) -> None:
+        ended = lane
         try:
             if earlier_deliveries:
                 await asyncio.wait(earlier_deliveries)
             await self._process(lane, owns_gate)
+        except redis.RedisError:
+            ended = []  # the worker stops, and would release jobs that it does not hold as if they had never run
+            raise
         finally:
-            for lease in lane:
+            for lease in ended:
                 self._leases.forget(lease)
             self.busy -= len(lane)
             self.slot_freed.set()

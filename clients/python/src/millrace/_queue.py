@@ -12,7 +12,7 @@ import redis
 
 from ._address import DEFAULT_URL, Address, Sentinel
 from ._bulk import Bulk, Fields
-from ._errors import code, is_unsupported, needs_upgrade
+from ._errors import is_unsupported, needs_upgrade
 from ._job import Duration, check, check_name, check_timeout, decode, encode_fields, milliseconds
 from ._link import BlockingLink, Link, run_blocking
 from ._resp import Command
@@ -126,19 +126,13 @@ class AsyncQueue:
 
     async def abort(self, id: str) -> bool:
         """See Queue.abort."""
-        is_entry = is_entry_id(check_name("id", id))
-        if is_entry and await self._remove("XQ.ABORT", id):
+        if is_entry_id(check_name("id", id)) and await self._remove("XQ.ABORT", id):
             return True
-        try:
-            if await self.cancel(id):
-                return True
-            job = await self._statuses.job(id, "abort")
-            while job.redriven_as is not None:
-                job = await self._statuses.job(job.redriven_as, "abort")
-        except redis.ResponseError as error:
-            if is_entry and code(error) == "NOPERM":
-                return False
-            raise
+        if await self.cancel(id):
+            return True
+        job = await self._statuses.job(id, "abort")
+        while job.redriven_as is not None:
+            job = await self._statuses.job(job.redriven_as, "abort")
         return job.id is not None and job.id != id and await self._remove("XQ.ABORT", job.id)
 
     async def close(self) -> None:
