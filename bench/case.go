@@ -80,8 +80,11 @@ func (r *result) median(k kind, metric int) float64 { return median(r.values[k][
 
 // ratio returns the ratio of Millrace to a peer for a metric. Higher is better.
 func (r *result) ratio(peer kind, metric int) float64 {
-	ours, theirs := r.median(millrace, metric), r.median(peer, metric)
-	if r.metrics[metric].lower {
+	return r.metrics[metric].ratio(r.median(millrace, metric), r.median(peer, metric))
+}
+
+func (m *metric) ratio(ours, theirs float64) float64 {
+	if m.lower {
 		ours, theirs = theirs, ours
 	}
 	if theirs == 0 {

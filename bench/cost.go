@@ -33,7 +33,7 @@ func costCases() []*testCase {
 	}
 	node := testCase{
 		name: "cost/node", title: "4 GiB of random 1 KiB entries at full speed", mode: always, fresh: true, rounds: 3,
-		peers: []kind{released, jetstream, redis}, measure: streamCosts,
+		peers: []kind{released, jetstream, redis}, measure: func(j *job) ([]float64, error) { return streamCosts(j, costEntries) },
 		metrics: []metric{
 			{name: "added", unit: "entries/s", goals: map[kind]float64{released: 0.95}},
 			cost("peak memory", "MB", 256), cost("written / added", "x", 2.15), cost("peak disk use / added", "x", 1.15),
@@ -43,6 +43,13 @@ func costCases() []*testCase {
 	three := node
 	three.name, three.title, three.nodes = "cost/three", "3 nodes, the highest value of each: "+node.title, clusterNodes
 	return []*testCase{&node, &three, {
+		name: "cost/gib", title: "1 GiB of random 1 KiB entries at full speed", mode: always, fresh: true,
+		peers: []kind{jetstream, redis}, measure: func(j *job) ([]float64, error) { return streamCosts(j, costEntries/4) },
+		metrics: []metric{
+			{name: "added", unit: "entries/s"}, cost("peak memory", "MB", 0), cost("written / added", "bytes", 0),
+			cost("peak disk use / added", "bytes", 0), cost("restart after kill -9", "s", 0),
+		},
+	}, {
 		name: "cost/json", title: "size of the packs of JSON events", mode: always, fresh: true, rounds: 1,
 		peers: []kind{released}, measure: packedJSON,
 		metrics: []metric{cost("at 20,000 entries/s", "x", 0.27), cost("at full speed", "x", 0)},
@@ -52,9 +59,9 @@ func costCases() []*testCase {
 	}}
 }
 
-// streamCosts runs cost/node and cost/three.
-func streamCosts(j *job) ([]float64, error) {
-	n := j.scaled(costEntries/costWriters) * costWriters
+// streamCosts adds entries, and returns the rate, the peak memory, the bytes written, the peak disk use and the restart time.
+func streamCosts(j *job, entries int) ([]float64, error) {
+	n := j.scaled(entries/costWriters) * costWriters
 	ctx, stop := context.WithCancel(context.Background())
 	peak := make(chan float64, 1)
 	go func() { peak <- peakDiskUse(ctx, j) }()

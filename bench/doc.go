@@ -2,7 +2,7 @@
 
 // The bench command measures every performance claim that Millrace makes:
 //
-//	go run ./bench                     the report for users (headlines.go), in half an hour on 2 cores
+//	go run ./bench                     the report for users (headlines.go), in about an hour on 2 cores
 //	go run ./bench -write docs         the same, and docs/benchmarks.md with its picture
 //	go run ./bench -list               the names and goals of all cases
 //	go run ./bench -case xadd/always   the cases that match the expression, with their rounds and goals

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // headline is one row of the user-facing report: a key result, described in the user's terms.
@@ -63,6 +64,12 @@ func topics() []topic {
 			{"list element of 12 bytes", "memory/list", 0, redises},
 			{"waiting BullMQ job", "memory/job", 0, redises},
 		}},
+		{"A stream of 1 GiB", []headline{
+			{"peak memory, against Redis or Valkey", "cost/gib", 1, redises},
+			{"peak memory, against JetStream", "cost/gib", 1, []kind{jetstream}},
+			{"peak disk use for each byte", "cost/gib", 3, []kind{redis, valkey, jetstream}},
+			{"restart after kill -9", "cost/gib", 4, []kind{redis, valkey, jetstream}},
+		}},
 		{"Recovery", []headline{
 			{"restart after kill -9, 5 million entries", "restart", 0, redises},
 			{"failover after kill -9 of the leader, 3 nodes", "cluster/failover", 0, nats},
@@ -76,7 +83,9 @@ func topics() []topic {
 }
 
 // peerNames holds the names of the baseline servers in the report.
-var peerNames = map[kind]string{redis: "Redis", redisInMemory: "Redis", valkey: "Valkey", jetstreamSynced: "JetStream", rabbitmq: "RabbitMQ"}
+var peerNames = map[kind]string{
+	redis: "Redis", redisInMemory: "Redis", valkey: "Valkey", jetstream: "JetStream", jetstreamSynced: "JetStream", rabbitmq: "RabbitMQ",
+}
 
 // isHeadline reports whether the user-facing report includes the case.
 func isHeadline(c *testCase) bool {
@@ -88,8 +97,8 @@ func isHeadline(c *testCase) bool {
 // finding is a headline with its measured values.
 type finding struct {
 	What, Unit, Ours, Theirs string
-	Ratio                    float64 // 0 if no peer was measured
-	Overlaps                 bool    // the ranges of the two servers overlap
+	Ratio                    float64   // 0 if no peer was measured
+	rounds                   []float64 // the ratio in each round
 }
 
 // findings returns the rows of this report section with their measured values. It omits cases that were not run.
@@ -112,25 +121,37 @@ func (h headline) finding(r *result) finding {
 		}
 		theirs := r.values[peer][h.metric]
 		f.Theirs, f.Ratio = peerNames[peer]+" "+withSpread(theirs), r.ratio(peer, h.metric)
-		f.Overlaps = slices.Min(ours) <= slices.Max(theirs) && slices.Min(theirs) <= slices.Max(ours)
+		f.rounds = make([]float64, len(ours))
+		for i := range ours {
+			f.rounds[i] = r.metrics[h.metric].ratio(ours[i], theirs[i])
+		}
 	}
 	return f
 }
 
-// ratio formats the ratio, and marks one that may be noise.
+// ratio formats the ratio of the medians, followed by the range of the rounds' ratios.
 func (f finding) ratio() string {
-	switch {
-	case f.Ratio <= 0:
+	if f.Ratio <= 0 {
 		return ""
-	case f.Overlaps:
-		return twoDigits(f.Ratio) + " (overlap)"
 	}
-	return twoDigits(f.Ratio)
+	return withRange(roundedDown, f.Ratio, f.rounds)
 }
 
 // withSpread formats the median of the rounds, followed by their range.
-func withSpread(rounds []float64) string {
-	return fmt.Sprintf("%s (%s–%s)", twoDigits(median(rounds)), twoDigits(slices.Min(rounds)), twoDigits(slices.Max(rounds)))
+func withSpread(rounds []float64) string { return withRange(twoDigits, median(rounds), rounds) }
+
+func withRange(format func(float64) string, value float64, rounds []float64) string {
+	if len(rounds) == 1 {
+		return format(value)
+	}
+	return fmt.Sprintf("%s (%s–%s)", format(value), format(slices.Min(rounds)), format(slices.Max(rounds)))
+}
+
+// roundedDown is like twoDigits, but never overstates a ratio.
+func roundedDown(f float64) string {
+	digits, exponent, _ := strings.Cut(strconv.FormatFloat(f, 'e', 9, 64), "e")
+	truncated, _ := strconv.ParseFloat(digits[:3]+"e"+exponent, 64) // formatted by strconv, so it is valid
+	return twoDigits(truncated)
 }
 
 // twoDigits formats f with two significant digits, which is all that repeats from run to run.

@@ -49,7 +49,7 @@ func run() error {
 		faults  = flag.String("faults", "", "in place of the report for users, compare with etcd under the disk and network faults whose names match this regular expression")
 		delays  = flag.String("delays", "", "like -faults, for the latency with slow syncs and links")
 		list    = flag.Bool("list", false, "list the cases and their goals")
-		rounds  = flag.Int("rounds", 5, "rounds of each case; long cases have fewer")
+		rounds  = flag.Int("rounds", 7, "rounds of each case; long cases have fewer")
 		scale   = flag.Float64("scale", 1, "size of the work: 0.01 shows in seconds that every case runs")
 		write   = flag.String("write", "", "write the report for users into this directory, as benchmarks.md with a picture")
 		plot    = flag.String("plot", "", "write the p99 of each minute of disk/three/day into this file, as SVG")

@@ -19,7 +19,8 @@ import (
 )
 
 const howToRead = `Each value is the median of several rounds, followed by their range. The servers take turns on the same machine and disk, and each row
-shows the better peer. A ratio above 1 favors Millrace; "overlap" means that the ranges overlap, so the difference may be noise.
+shows the better peer. A ratio above 1 favors Millrace. It compares the medians, and is followed by the lowest and highest ratio of a round.
+Ratios are rounded down. If their range includes 1, the difference may be noise.
 `
 
 const method = `- **Equal durability.** Unless a row says otherwise, each server syncs a write to disk before it replies: Redis and Valkey with
@@ -29,8 +30,10 @@ const method = `- **Equal durability.** Unless a row says otherwise, each server
 - **Compare within a row.** The disk's sync latency drifts during a run. Only the two rows for a pipeline of 16 with and without TLS share their rounds;
   where their ranges overlap, the cost of TLS is below the noise.
 - **Latency** is measured from each entry's scheduled send time, so it has no coordinated omission.
-- **Memory** is the growth of the process, five seconds after the load. Under load, Millrace's uncollected garbage can double it or add 32 MB.
-- **Restart time** is measured after writing random values at full speed. Millrace loads its newest snapshot and replays the log after it.
+- **Memory** is the growth of the process, five seconds after the load, in one round. Under load, Millrace's uncollected garbage can double it or add 32 MB.
+- **The stream of 1 GiB** has random entries of 1 KiB, added at full speed. JetStream does not sync them.
+- **Restart time** is measured after writing random values at full speed, with 5 million entries in three rounds.
+  Millrace loads its newest snapshot and replays the log after it.
 - **Three nodes** share this machine's cores and disk.
 - **The work queue** is a group with ACKWAIT in Millrace, and a quorum queue with persistent messages and publisher confirms in RabbitMQ. Clients connect
   to the leader. A producer waits for confirmation after every 100 messages; a consumer holds up to 100 and acknowledges them together.

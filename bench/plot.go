@@ -56,10 +56,11 @@ func (p *plot) Y(row int) int { return 60 + 20*row }
 
 func (p *plot) Height() int { return p.Y(len(p.Rows)) + 10 }
 
-var plotPage = template.Must(template.New("plot").Parse(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 900 {{.Height}}" font-family="sans-serif" font-size="12">
+var plotPage = template.Must(template.New("plot").Funcs(template.FuncMap{"down": roundedDown}).Parse(
+	`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 900 {{.Height}}" font-family="sans-serif" font-size="12">
 <rect width="900" height="{{.Height}}" fill="#fff"/>
 <text x="{{.X 1.0}}" y="18" dx="-8" text-anchor="end" fill="#c05621">← the peer is better</text><text x="{{.X 1.0}}" y="18" dx="8" fill="#2b6cb0">Millrace is better →</text>
 {{range .Ticks}}<path d="M{{$.X .}} 44V{{$.Height}}" stroke="{{if eq . 1.0}}#555{{else}}#ddd{{end}}"/><text x="{{$.X .}}" y="38" text-anchor="middle">{{.}}</text>
-{{end}}{{range $i, $r := .Rows}}<g transform="translate(0 {{$.Y $i}})" dominant-baseline="middle"><text x="420" text-anchor="end">{{.What}}</text><line x1="{{$.X 1.0}}" x2="{{$.X .Ratio}}" stroke-width="12" stroke="{{if lt .Ratio 1.0}}#c05621{{else}}#2b6cb0{{end}}"/><text x="{{if lt .Ratio 1.0}}{{$.X 1.0}}{{else}}{{$.X .Ratio}}{{end}}" dx="6">{{printf "%.1f" .Ratio}}</text></g>
+{{end}}{{range $i, $r := .Rows}}<g transform="translate(0 {{$.Y $i}})" dominant-baseline="middle"><text x="420" text-anchor="end">{{.What}}</text><line x1="{{$.X 1.0}}" x2="{{$.X .Ratio}}" stroke-width="12" stroke="{{if lt .Ratio 1.0}}#c05621{{else}}#2b6cb0{{end}}"/><text x="{{if lt .Ratio 1.0}}{{$.X 1.0}}{{else}}{{$.X .Ratio}}{{end}}" dx="6">{{down .Ratio}}</text></g>
 {{end}}</svg>
 `))
