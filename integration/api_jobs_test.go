@@ -91,6 +91,13 @@ func TestAPIJobs(t *testing.T) {
 		{"PUT schedules/n", `{"every_ms": 3600000, "fields": {"f": "v"}}`, 200, ""},
 		{"GET groups/g/named-jobs/n", "", 200, `{"state": "scheduled", "attempts": 0, "due_ms": `},
 	})
+	mustDo(t, p.client(), "XDEL", "s", "3-0")
+	mustDo(t, p.client(), "XQ.REDRIVE", "{s}.dead", "s", "g", "-", "+")
+	playAPI(t, p, "s", []apiStep{
+		{get + "3-0", "", 200, `"redriven_as": "`},
+		{"POST jobs/3-0/cancel", "", 200, `"cancelled": true`},
+		{"POST jobs/3-0/cancel", "", 200, `"cancelled": false`},
+	})
 }
 
 func TestAPIConsumeReportsProgressAndResults(t *testing.T) {

@@ -59,10 +59,17 @@ func TestJobCancelFollowsARedrive(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"XQ.NACK q g c FAIL IDS 1 2-1", 1, "job cancel q 2-1", "already finished"},
 		{"XDEL q 2-1; XQ.REDRIVE {q}.dead q g - +", 0, "job show q 2-1", "redriven as"},
-		{"ACL SETUSER ann on nopass ~q +xq.abort +xdel", 1, "job cancel q 2-1 --user ann", "canceled 0 jobs"},
+		{"ACL SETUSER ann on nopass ~q +xq.abort +xdel", 1, "job cancel q 2-1 --user ann", "redriven with a new ID: NOPERM"},
 		{"", 0, "job cancel q 2-1", "Canceled 1 job."},
 		{"", 4, "job wait q 2-1 --timeout 1s", "cancelled"},
 		{"", 1, "job cancel missing 2-1", "in no work queue"},
+	})
+}
+
+func TestMissingPermissionIsNamed(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"ACL SETUSER ann on nopass ~* +@all -xgroup -xrange", 1, "consume q -g new --ack-wait 3s -n 1 --user ann", "'xgroup|create'"},
+		{"XQ.NACK q g c FAIL IDS 1 2-1", 1, "dlq redrive q -g g --user ann", "check whether dead letters remain: NOPERM"},
 	})
 }
 

@@ -1,12 +1,14 @@
 package xq
 
 import (
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 // The states of a job.
@@ -82,4 +84,37 @@ func optional[T any](field any) *T {
 // Abort cancels jobs, and reports for each whether a work queue had not finished it.
 func (c Client) Abort(stream string, ids ...string) ([]bool, error) {
 	return c.once(append([]any{"XQ.ABORT", stream}, redisconn.Args(ids)...)...).BoolSlice()
+}
+
+// AbortRedriven cancels the jobs that redrives have added in the place of a dead one, and reports whether it did.
+func (c Client) AbortRedriven(stream, id string) (bool, error) {
+	queues, err := c.WorkQueues(stream)
+	if err != nil && !errcode.Is(err, errcode.NoSuchKey) {
+		return false, err
+	}
+	var successors []string
+	for _, g := range queues {
+		j, err := c.Job(stream, string(g.Name), id)
+		for err == nil && j.RedrivenAs != "" && !slices.Contains(successors, j.RedrivenAs) {
+			successors = append(successors, j.RedrivenAs)
+			j, err = c.Job(stream, string(g.Name), j.RedrivenAs)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	if successors == nil {
+		return false, nil
+	}
+	aborted, err := c.Abort(stream, successors...)
+	return slices.Contains(aborted, true), err
+}
+
+// WorkQueues returns the groups of a stream that are work queues.
+func (c Client) WorkQueues(stream string) ([]Group, error) {
+	info, err := c.Info(stream)
+	return slices.DeleteFunc(info.Groups, func(g Group) bool {
+		_, isQueue := queueopts.Get(g.Settings, "ACKWAIT")
+		return !isQueue
+	}), err
 }

@@ -241,5 +241,8 @@ func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group 
 		kept = fmt.Errorf("the server keeps others, such as %s: unless its job was canceled, check the group's --filter", d.ID)
 		return false
 	})
-	return moved, cmp.Or(err, kept)
+	if err != nil {
+		return moved, fmt.Errorf("check whether dead letters remain: %w", err)
+	}
+	return moved, kept
 }

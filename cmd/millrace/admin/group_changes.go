@@ -69,8 +69,11 @@ func (a *Admin) Join(ctx context.Context, stream, group string, settings Setting
 	}
 	err := a.Do(ctx, "XGROUP", "CREATE", stream, group, 0, "MKSTREAM").Err()
 	if errcode.Is(err, errcode.BusyGroup, errcode.NoPerm, errcode.OOM, errcode.Misconf) {
-		_, err = a.SetGroup(ctx, stream, group, settings)
-		return err
+		_, failed := a.SetGroup(ctx, stream, group, settings)
+		if errors.Is(failed, client.ErrNoStream) || errors.Is(failed, errNoGroup) {
+			return fmt.Errorf("create group %q: %w", group, err)
+		}
+		return failed
 	}
 	if err != nil {
 		return err

@@ -12,7 +12,6 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
-	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/xq"
 )
@@ -67,20 +66,12 @@ type JobRef struct {
 	ByName bool
 }
 
-func (a *Admin) workQueues(ctx context.Context, stream string) ([]xq.Group, error) {
-	info, err := a.XQ(ctx).Info(stream)
-	return slices.DeleteFunc(info.Groups, func(g xq.Group) bool {
-		_, isQueue := queueopts.Get(g.Settings, "ACKWAIT")
-		return !isQueue
-	}), err
-}
-
 // chooseQueue returns group or, if that is empty, the only work queue of a stream.
 func (a *Admin) chooseQueue(ctx context.Context, stream, group string) (string, error) {
 	if group != "" {
 		return group, nil
 	}
-	queues, err := a.workQueues(ctx, stream)
+	queues, err := a.XQ(ctx).WorkQueues(stream)
 	switch {
 	case errcode.Is(err, errcode.NoSuchKey):
 		return "", client.NoStream(stream)
@@ -154,43 +145,19 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, ids []string) (Do
 	}
 	var others []string
 	for i, ok := range canceled {
-		if !ok {
-			ok, err = a.cancelRedriven(ctx, stream, ids[i])
-		}
-		if err != nil && !errcode.Is(err, errcode.NoPerm, errcode.NoSuchKey) {
-			return Done{}, fmt.Errorf("check whether job %s was redriven: %w", ids[i], err)
+		if !ok && err == nil {
+			ok, err = a.XQ(ctx).AbortRedriven(stream, ids[i])
 		}
 		if !ok {
 			others = append(others, ids[i])
 		}
 	}
 	count := display.Count(len(ids)-len(others), "job", "jobs")
+	if err != nil {
+		return Done{}, fmt.Errorf("canceled %s; cannot check whether %s was redriven with a new ID: %w", count, strings.Join(others, " or "), err)
+	}
 	if others != nil {
 		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
 	}
 	return done(len(ids), "Canceled %s.", count), nil
-}
-
-// cancelRedriven cancels the jobs that redrives have added in the place of a dead one, and reports whether it did.
-func (a *Admin) cancelRedriven(ctx context.Context, stream, id string) (bool, error) {
-	queues, err := a.workQueues(ctx, stream)
-	if err != nil {
-		return false, err
-	}
-	var successors []string
-	for _, g := range queues {
-		j, err := a.XQ(ctx).Job(stream, string(g.Name), id)
-		for err == nil && j.RedrivenAs != "" {
-			successors = append(successors, j.RedrivenAs)
-			j, err = a.XQ(ctx).Job(stream, string(g.Name), j.RedrivenAs)
-		}
-		if err != nil {
-			return false, err
-		}
-	}
-	if successors == nil {
-		return false, nil
-	}
-	canceled, err := a.XQ(ctx).Abort(stream, successors...)
-	return slices.Contains(canceled, true), err
 }

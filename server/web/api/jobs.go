@@ -26,7 +26,11 @@ func (j *jobs) GetByName(ctx context.Context, r *millracev1.NamedJobRequest) (*m
 
 func (j *jobs) Cancel(ctx context.Context, r *millracev1.CancelJobRequest) (*millracev1.CancelJobResponse, error) {
 	aborted, err := j.xq(ctx).Abort(r.Stream, r.Id)
-	return &millracev1.CancelJobResponse{Cancelled: slices.Contains(aborted, true)}, err
+	cancelled := slices.Contains(aborted, true)
+	if err == nil && !cancelled {
+		cancelled, err = j.xq(ctx).AbortRedriven(r.Stream, r.Id)
+	}
+	return &millracev1.CancelJobResponse{Cancelled: cancelled}, err
 }
 
 // visibleJob returns what the caller may see of a job. It omits the revision, against which the

@@ -89,7 +89,7 @@ func (r *Refused) Error() string { return r.Reason }
 // ErrUnavailable is returned to all clients while the node is starting or shutting down.
 var ErrUnavailable = Refuse(http.StatusServiceUnavailable, "the node is starting or shutting down")
 
-var errTokenUser = Refuse(http.StatusForbidden, "the user in http-token-user is disabled or does not exist: enable it with ACL SETUSER")
+var errTokenUser = Refuse(http.StatusForbidden, "the user in http-token-user is disabled or does not exist: set it to an enabled read-only user")
 
 // Open connects to the node as a client that CLIENT LIST shows under name. A *Refused error describes what the client must do to be
 // accepted. If ctx is done first, Open returns ctx.Err(). A client that may not run any command is rejected.
