@@ -16,7 +16,7 @@ import (
 var errNoQueues = errors.New("the server has no work queues")
 
 func needsJobs(feature string, cause error) error {
-	return messaging.Permanent(fmt.Errorf("%w: %s needs Millrace 0.6 on every node: %w", errors.ErrUnsupported, feature, cause))
+	return messaging.Permanent(fmt.Errorf("%w: %s needs Millrace 0.6 at feature level 6: %w", errors.ErrUnsupported, feature, cause))
 }
 
 // isTooOld reports whether the server lacks a command or an option, or its feature level does.

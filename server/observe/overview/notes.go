@@ -17,7 +17,7 @@ func (r *Report) notes() (notes []string) {
 		if r.Standalone && n.Level > 0 && n.Level < feature.SmallTail {
 			notes = append(notes, "This node is at feature level "+display.Number(int64(n.Level))+". After millrace cluster upgrade, "+
 				"stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. "+
-				"The upgrade prevents a rollback, and older entries then have one copy on disk: take a backup first.")
+				"The upgrade prevents a rollback, and cold entries have only one copy on disk: take a backup first.")
 		}
 		if n.ColdEntries.Files > 0 && r.hasOnlyReplica(n) && r.Backups().File == "" {
 			notes = append(notes, r.about(n)+" has cold entries ("+display.Bytes(n.ColdEntries.Files)+") with neither a replica nor "+

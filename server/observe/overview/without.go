@@ -29,6 +29,9 @@ func (r *Report) Without(id string) (w Without) {
 	down := r.stateOf(id) == "down" && !r.HasBrokenLink(id)
 	w.Restart = r.writeObstacle()
 	w.Stopped = w.Restart != ""
+	if w.Stopped && r.quorumLoss() == "" {
+		w.Restart += "; free up disk space first"
+	}
 	for _, g := range r.quorums() {
 		voters := r.voters(g)
 		if !slices.Contains(voters, id) {

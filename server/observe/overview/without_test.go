@@ -59,6 +59,7 @@ func TestWithout(t *testing.T) {
 		{"one is down", append(up("a b"), down), "b", "c:1 is down; start or remove it first", "without b:1 there is no quorum: c:1 is down"},
 		{"the node that is down", append(up("a b"), down), "c", "", ""},
 		{"one has a full disk", append(up("a b"), full), "a", "c:1 has no disk space for its log; free up disk space first", "c:1 has no disk space"},
+		{"two have a full disk", append(up("a"), full, member{id: "b", state: "up", full: true}), "a", "their log; free up disk space first", "no disk space"},
 		{"the node with a full disk", append(up("a b"), full), "c", "", ""},
 		{"one is far behind", append(up("a b"), late), "a", "c:1 is 20,000 log entries behind", "log entries behind"},
 		{"one joins", append(up("a b"), joining), "a", "there are only 2", ""},
@@ -74,7 +75,7 @@ func TestWithout(t *testing.T) {
 		if !strings.Contains(got.Restart, row.restart) || (got.Restart == "") != (row.restart == "") {
 			t.Errorf("%s: the restart of %s: %q, want %q", row.name, row.without, got.Restart, row.restart)
 		}
-		if stopped := row.name == "two are down"; got.Stopped != stopped {
+		if stopped := row.name == "two are down" || row.name == "two have a full disk"; got.Stopped != stopped {
 			t.Errorf("%s: writes have stopped: %v", row.name, got.Stopped)
 		}
 		if !strings.Contains(got.Remove, row.remove) || (got.Remove == "") != (row.remove == "") {
