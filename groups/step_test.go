@@ -25,6 +25,8 @@ type stepper struct {
 	g    *groups.Group
 	now  int64
 	sent []groups.Pending
+
+	beforeStep func() // may be nil
 }
 
 func newStepper(p groups.Policy) *stepper {
@@ -58,6 +60,9 @@ func (st *stepper) add(fields string) streams.ID {
 }
 
 func (st *stepper) step(budget int) *groups.Step {
+	if st.beforeStep != nil {
+		st.beforeStep()
+	}
 	return &groups.Step{Stream: st.s, Host: st, Now: st.now, Budget: budget}
 }
 
@@ -89,6 +94,13 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		st, pattern := newStepper(policies.Draw(t, "policy")), "*"
 		open := map[streams.ID]string{} // the types of the entries that must still be acknowledged or skipped
+		closeSkipped := func() {
+			maps.DeleteFunc(open, func(id streams.ID, kind string) bool {
+				_, pending := st.g.Get(id)
+				return !pending && !st.g.LastID().Less(id) && pattern != "*" && pattern != kind
+			})
+		}
+		st.beforeStep = closeSkipped // after an upgrade, a later step of the same read can lower the last-delivered ID
 		var clone, twin *groups.Group
 		read := func(t *rapid.T, limit int64) {
 			for _, p := range st.read(limit, budget.Draw(t, "budget")) {
@@ -128,10 +140,7 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 				st.s.Delete(st.s.FirstID())
 			},
 			"": func(t *rapid.T) {
-				maps.DeleteFunc(open, func(id streams.ID, kind string) bool {
-					_, pending := st.g.Get(id)
-					return !pending && !st.g.LastID().Less(id) && pattern != "*" && pattern != kind
-				})
+				closeSkipped()
 				restored := restore(t, st.g)
 				if err := errors.Join(st.g.Check(), restored.Check()); err != nil || !reflect.DeepEqual(save(restored), save(st.g)) {
 					t.Fatalf("the restored group differs, or: %v", err)
@@ -146,6 +155,7 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 			},
 		})
 		st.g.SetPolicy(groups.Policy{AckWait: 1})
+		pattern = "*"
 		for read(t, -1); len(st.sent) > 0; {
 			read(t, -1)
 		}
