@@ -30,6 +30,7 @@ import (
 // faultyNode is a node whose disk can hang, and whose connections to other nodes can be blocked.
 type faultyNode struct {
 	*process
+	mem      *vfs.Mem
 	hangs    atomic.Bool // all file operations block until the test ends
 	slow     atomic.Bool
 	badPacks atomic.Bool  // only reads of packs block
@@ -42,8 +43,8 @@ type faultyNode struct {
 }
 
 func startFaulty(t *testing.T, change ...func(*config.Config)) *faultyNode {
-	n := &faultyNode{released: make(chan struct{})}
-	fs := vfs.WithFaults(newDisk(), func(op vfs.Op) error {
+	n := &faultyNode{mem: newDisk(), released: make(chan struct{})}
+	fs := vfs.WithFaults(n.mem, func(op vfs.Op) error {
 		if n.slow.Load() && op.Kind == vfs.OpWrite {
 			time.Sleep(200 * time.Millisecond)
 		}
@@ -213,6 +214,33 @@ func TestNodeWithoutAReplicaReportsWaitingWrites(t *testing.T) {
 	writer.shows(t, "/readyz?writes", "^200 ready")
 	worker.shows(t, "/readyz?writes", "^200 ready")
 	worker.shows(t, "INFO clients", "blocked_clients:2")
+}
+
+func TestNodeWithoutAReplicaReportsFullPeers(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for several seconds")
+	t.Parallel()
+	leader, writer, other := faultyCluster(t, defaultRouting)
+	leader.shows(t, "MILLRACE PLACE 1 "+leader.id(), "^OK") // it has the key a
+	waittest.Until(t, "the other nodes have no replica", func() bool {
+		return writer.partitions.Get(1) == nil && other.partitions.Get(1) == nil
+	})
+	filler, err := leader.mem.OpenFile("/filler", os.O_CREATE|os.O_WRONLY, 0o600) // the reserve depends on the disk's size
+	must.OK(t, err)
+	_, err = filler.WriteAt(make([]byte, 16<<20), 0)
+	must.OK(t, errors.Join(err, filler.Close()))
+	leader.mem.SetLimit(leader.mem.Used() + 256<<10)
+	writer.shows(t, "SET a 1", "MISCONF")
+	writer.shows(t, "/readyz?writes", "^503 .*too few nodes can store writes")
+	writer.shows(t, "/readyz", "^200")
+	leader.mem.SetLimit(1 << 40)
+	writer.shows(t, "/readyz?writes", "^200 ready")
+	writer.shows(t, "SET a 1", "^OK")
+
+	leader.shows(t, "CONFIG SET maxmemory 1mb", "^OK")
+	writer.shows(t, "SET a 1", "OOM")
+	writer.shows(t, "/readyz?writes", "^503 .*maxmemory is reached on another node")
+	leader.shows(t, "CONFIG SET maxmemory 0", "^OK")
+	writer.shows(t, "/readyz?writes", "^200 ready")
 }
 
 func TestClusterReportsAStalledDisk(t *testing.T) {

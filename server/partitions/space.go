@@ -255,7 +255,7 @@ func (s *Set) quorumCopySpace() int64 {
 	low, up := c.LowOnDisk(), c.UpNodes()
 	slices.SortFunc(low, func(a, b uint64) int { return cmp.Compare(c.CopySpaceOf(a), c.CopySpaceOf(b)) })
 	for i, node := range low {
-		if slices.ContainsFunc(s.All(), func(pt *Partition) bool { return needsAnyOf(low[:i+1], pt.Voters(), up) }) {
+		if slices.ContainsFunc(s.All(), func(pt *Partition) bool { return NeedsAnyOf(low[:i+1], pt.Voters(), up) }) {
 			return c.CopySpaceOf(node)
 		}
 	}
@@ -267,15 +267,15 @@ func (s *Set) quorumCopySpace() int64 {
 func (g *spaceGuard) checkQuorums() bool {
 	low := g.set.o.Cluster.LowOnDisk()
 	for _, pt := range g.set.All() {
-		pt.quorumLow.Store(len(low) > 0 && needsAnyOf(low, pt.Voters(), g.set.o.Cluster.UpNodes()))
+		pt.quorumLow.Store(len(low) > 0 && NeedsAnyOf(low, pt.Voters(), g.set.o.Cluster.UpNodes()))
 		pt.snapshots.Prefer(len(low) > 0)
 		pt.dispensable.Store(slices.Contains(low, g.set.o.Origin.Node) && !pt.quorumLow.Load())
 	}
 	return len(low) > 0
 }
 
-// needsAnyOf reports whether the voters that are up have a quorum only with some of the nodes.
-func needsAnyOf(nodes, voters, up []uint64) bool {
+// NeedsAnyOf reports whether the voters that are up have a quorum only with some of the nodes.
+func NeedsAnyOf(nodes, voters, up []uint64) bool {
 	with, without := 0, 0
 	for _, v := range voters {
 		if !slices.Contains(up, v) {

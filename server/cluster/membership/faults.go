@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/cluster/fitness"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/partitions"
 )
 
 // linksJudgedWithin is how long a link can be down before the assessment calls it broken.
@@ -111,6 +112,8 @@ func (ob *Observer) stalled(node uint64) bool {
 func (ob *Observer) AddFacts(f *overview.Facts) {
 	t := ob.Topology()
 	f.Sidelined = ob.stalled(uint64(t.Self))
+	f.PeerNoMemory = ob.m.Replicas.anyFull.Load()
+	f.FewDisks = ob.remoteQuorumLowOnDisk(t)
 	for _, p := range t.Partitions {
 		if p.Leader == 0 && (p.Slots != nil || p.Number == 0) {
 			f.NoLeader = append(f.NoLeader, p.Number)
@@ -131,4 +134,23 @@ func (ob *Observer) AddFacts(f *overview.Facts) {
 			f.BrokenIn++
 		}
 	}
+}
+
+// remoteQuorumLowOnDisk reports whether a partition without a replica on this node has too few voters with disk space.
+func (ob *Observer) remoteQuorumLowOnDisk(t *commands.Topology) bool {
+	var low []uint64
+	for id, n := range ob.m.Cluster.Monitor.Assessment().Nodes {
+		if n.Low || n.Full {
+			low = append(low, id)
+		}
+	}
+	return len(low) > 0 && slices.ContainsFunc(t.Partitions, func(p commands.ClusterPartition) bool {
+		var voters []uint64
+		for _, node := range p.Nodes {
+			if !slices.Contains(p.Learners, node) {
+				voters = append(voters, uint64(node))
+			}
+		}
+		return p.Slots != nil && !slices.Contains(p.Nodes, t.Self) && partitions.NeedsAnyOf(low, voters, ob.UpNodes())
+	})
 }

@@ -92,6 +92,8 @@ func (r *Report) checkWrites() {
 		switch {
 		case w.State == WritesFewDisks && full:
 			continue // omit this warning: the full disks that cause it have their own
+		case w == WritesOf(&Facts{PeerNoMemory: true}) && on[WritesOf(&Facts{NoMemory: true})] != nil:
+			continue // likewise
 		case len(on[w]) == up:
 			i.About, i.Says = noClient, "can write"+r.since(refuse)+": "+w.Why
 		case len(refuse) == up:

@@ -81,6 +81,7 @@ type Facts struct {
 	ArchiveLate  bool
 	ArchiveCause stats.ArchiveCause
 	NoMemory     bool   // maxmemory is reached, or has just caused a command to be rejected
+	PeerNoMemory bool   // a partition rejects growth, because another node with a replica has reached maxmemory
 	Paused       string // time of day at which CLIENT PAUSE ends; empty if clients are not paused
 
 	InTransit        time.Duration // how long migrating slots have been waiting for their target
@@ -162,6 +163,8 @@ func (f *Facts) status() (state WriteState, why, do string) {
 			"Use another node, and check millrace cluster status"
 	case f.NoMemory:
 		return WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"
+	case f.PeerNoMemory:
+		return WritesNoMemory, "maxmemory is reached on another node", "Acknowledge and trim entries, or raise maxmemory"
 	case f.Paused != "":
 		return WritesPaused, "CLIENT PAUSE is in effect until " + f.Paused, "CLIENT UNPAUSE ends a WRITE pause; an ALL pause must expire"
 	}
