@@ -41,6 +41,10 @@ type replica struct {
 
 func (r *replica) Submit(requests []*replication.Request) {
 	for _, q := range requests {
+		if q.Forwarded.Session != r.Current(q.Forwarded.Node) {
+			q.To.Fill(replication.Elsewhere, nil)
+			continue
+		}
 		if r.instead != nil {
 			r.instead(q)
 			continue
@@ -103,6 +107,8 @@ func (w *world) ReplicaNodes(replication.PartitionID) []uint64 {
 
 func (w *world) Fill(_ replication.Outcome, reply []byte) { w.replies <- string(reply) }
 
+func (w *world) Returned(r *replication.Request) { w.replies <- "returned " + string(r.Args[1]) }
+
 func (w *world) submit(keys ...string) {
 	for _, key := range keys {
 		args := [][]byte{[]byte("INCR"), []byte(key)}
@@ -143,6 +149,25 @@ func TestRequestsRunInTheirOrder(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		w.submit("a", "b", "c")
 		if got := <-w.replies + <-w.replies + <-w.replies; got != "abc" || !slices.Equal(w.ran, []string{"a", "b", "c"}) {
+			t.Errorf("replies %q, ran %q", got, w.ran)
+		}
+	})
+}
+
+// A local replica that serves the node for a moment replaces the client's session. If a request then
+// returned to the router, a later one could overtake it in the next session.
+func TestRequestsOfAReplacedSessionRunInTheirOrder(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		synctest.Wait()
+		w.mu.Lock()
+		w.sessions[1]++
+		w.mu.Unlock()
+		w.submit("a")
+		synctest.Wait()
+		w.client.Unlinked(2)
+		synctest.Wait()
+		w.submit("b")
+		if got := <-w.replies + <-w.replies; got != "ab" || !slices.Equal(w.ran, []string{"a", "b"}) {
 			t.Errorf("replies %q, ran %q", got, w.ran)
 		}
 	})

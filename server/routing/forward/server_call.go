@@ -73,6 +73,12 @@ func (c *serverCall) call() *serverCall { return c }
 
 // Fill implements replication.Replier.
 func (c *serverCall) Fill(o replication.Outcome, reply []byte) {
+	if o == replication.Elsewhere && c.session.isReplaced() {
+		// The client resends the call in its next session. If the router rerouted it instead, later calls would overtake it there.
+		c.session.obsolete.Store(true)
+		c.session.due.Notify()
+		return
+	}
 	if c.wanted.Load() && commands.IsNull(reply) && o != replication.Elsewhere {
 		o, reply = replication.WouldChange, nil
 	}

@@ -25,6 +25,7 @@ type session struct {
 	node, number uint64
 	tracks       atomic.Bool
 	welcomed     atomic.Bool
+	obsolete     atomic.Bool // a call has not run because the session is replaced; the session ends after the next flush
 	unflushed    atomic.Bool // events were added since the last Flush
 	arrived, due syncx.Signal
 	over         chan struct{}
@@ -72,6 +73,9 @@ func (s *session) add(appendTo func([]byte) []byte) {
 func (s *session) ended() bool {
 	return syncx.Closed(s.over)
 }
+
+// isReplaced reports whether the log has a later session of the client's node.
+func (s *session) isReplaced() bool { return s.server.Partition.Current(s.node) > s.number }
 
 // numberOf returns the call number for a request's Replier or Client, or 0 if the request does not belong to this session.
 func (s *session) numberOf(to any) uint64 {
@@ -218,7 +222,7 @@ func (s *session) write() {
 	defer ping.Stop()
 	var head, last, events []byte
 	for count, pings := uint64(0), true; ; {
-		answered, replaced := uint64(0), pings && s.server.Partition.Current(s.node) > s.number
+		answered, replaced := uint64(0), s.obsolete.Load() || pings && s.isReplaced()
 		if s.welcomed.Load() {
 			answered = s.server.Partition.Answered() // read this first, so that events includes all replies up to that index
 		}
