@@ -17,8 +17,8 @@ import (
 
 func newConsume() *cobra.Command {
 	c := newClientCommand("consume stream [-- argument ...]", "Print a group's jobs, or run a program for each",
-		"  millrace consume jobs --group crew\n  millrace consume jobs --group crew --max-attempts 5 --exec ./send-mail\n"+
-			"  millrace consume jobs -g crew --max-attempts 5 --exec python3 -- worker.py")
+		"  millrace consume jobs --group crew\n  millrace consume jobs -g crew --ack-wait 1m --max-attempts 5 --exec ./send-mail\n"+
+			"  millrace consume jobs -g crew --concurrency 4 --exec python3 -- worker.py")
 	c.Long = "Print and acknowledge the entries of a consumer group, which is created if it is\n" +
 		"missing. With --exec, run a program for each. It receives the entry as JSON on\n" +
 		"standard input, and JOB_ID, JOB_ATTEMPT, JOB_STREAM and JOB_GROUP in its\n" +

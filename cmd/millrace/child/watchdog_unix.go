@@ -11,15 +11,16 @@ import (
 	"time"
 )
 
-// watchdogScript keeps a list of process groups, and kills them when its input ends.
-const watchdogScript = `groups=' '
-while read -r change id; do
+// watchdogScript keeps a variable for each process group, and kills the groups when its input ends.
+const watchdogScript = `while read -r change id; do
 	case $change in
-	add) groups="$groups-$id " ;;
-	remove) groups="${groups%% -$id *} ${groups#* -$id }" ;;
+	add) eval "group_$id=" ;;
+	remove) unset "group_$id" ;;
 	esac
 done
-kill -s KILL -- $groups`
+set | while IFS='_=' read -r name id rest; do
+	[ "$name" != group ] || kill -s KILL -- "-$id"
+done`
 
 // watch has a process group killed if this process dies, even of SIGKILL, before it calls release.
 // The kernel's parent-death signal would not reach the commands that a script has started.
@@ -42,6 +43,7 @@ var startWatchdog = sync.OnceValue(func() (send func(change string, group int)) 
 	defer r.Close()
 	shell := exec.Command("/bin/sh", "-c", watchdogScript, "millrace-watchdog")
 	shell.Stdin = r
+	shell.Env = []string{} // no inherited variable may name a group
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if shell.Start() != nil {
 		_ = w.Close() // nothing was written
