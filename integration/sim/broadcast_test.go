@@ -37,6 +37,30 @@ func (w *world) partitionsAgree(command ...string) error {
 	return nil
 }
 
+// separateLeaders gives each node one partition, which its own commands reach well before those of the others.
+func (w *world) separateLeaders() error {
+	if w.nodes == 1 {
+		return nil
+	}
+	err := w.until(resumeIn, func() error {
+		leaders := w.leadersSeenBy(0)
+		if slices.Equal(slices.Sorted(slices.Values(leaders)), []int{0, 1, 2}) {
+			return nil
+		}
+		for i, id := range w.ids(0, 1, 2) {
+			_, _ = w.admin(0, "TRANSFER", fmt.Sprint(i), id) // the next attempt checks the result
+		}
+		return fmt.Errorf("the leaders are %v", leaders)
+	})
+	for i, from := range w.members {
+		for _, to := range w.members[:i] {
+			w.network.Delay(from.bus, to.bus, 10*time.Millisecond)
+			w.network.Delay(to.bus, from.bus, 10*time.Millisecond)
+		}
+	}
+	return err
+}
+
 func TestBroadcastsRunInTheSameOrderInAllPartitions(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim")
 	eachKind(t, func(w *world) []string {
@@ -52,7 +76,7 @@ func TestBroadcastsRunInTheSameOrderInAllPartitions(t *testing.T) {
 			errs = append(errs, w.askAtOnce([]string{"SWAPDB", "0", "1"}, []string{"FLUSHDB"})...)
 			return errors.Join(append(errs, w.expect(0, "SWAPDB 0 1", "OK")(), w.partitionsAgree("GET"))...)
 		}
-		return steps(append([]func() error{w.form, sleep(10 * time.Second)}, slices.Repeat([]func() error{round}, 10)...)...)
+		return steps(append([]func() error{w.form, sleep(10 * time.Second), w.separateLeaders}, slices.Repeat([]func() error{round}, 20)...)...)
 	})
 }
 
