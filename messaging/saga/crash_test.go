@@ -30,6 +30,8 @@ type faultPoint struct {
 
 	seen atomic.Int32
 	over chan bool // closed after the fault
+	// began is set at the n-th command.
+	began atomic.Bool
 }
 
 func (p *faultPoint) String() string { return fmt.Sprintf("%s-%d-%t", p.command, p.n, p.after) }
@@ -49,9 +51,14 @@ func (*faultPoint) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Pro
 // ProcessHook implements redis.Hook.
 func (p *faultPoint) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, c redis.Cmder) error {
+		// An XACK lets the server deliver the next event. Its step, which begins with XRANGE, must not overtake the fault.
+		if c.Name() == "xrange" && p.began.Load() {
+			<-p.over
+		}
 		if c.Name() != p.command || p.seen.Add(1) != p.n {
 			return next(ctx, c)
 		}
+		p.began.Store(true)
 		if p.after {
 			_ = next(ctx, c)
 		}
