@@ -34,10 +34,6 @@ func TestFixedSeedsGiveBothShapes(t *testing.T) {
 	}
 }
 
-// stuckAfter is the real-time limit for a seed, after which the run panics and prints all stacks. The bubble's clock cannot enforce
-// it, because that clock stops while a goroutine waits for a lock.
-const stuckAfter = 5 * time.Minute
-
 // Three-node clusters keep their guarantees under load and faults.
 func TestSim(t *testing.T) {
 	shapes := bothShapes
@@ -83,14 +79,19 @@ func simulate(t *testing.T, seed uint64, of []fault) {
 
 // simulateWith creates the world for a seed and passes it to live, which returns the violations.
 func simulateWith(t *testing.T, seed uint64, live func(*world) []string) {
-	stuck := time.AfterFunc(stuckAfter, func() {
-		debug.SetTraceback("all")
-		panic(fmt.Sprintf("-seed %d hangs", seed))
-	})
-	defer stuck.Stop()
+	var progress watchdog
+	done := make(chan struct{})
+	defer close(done)
+	go func() {
+		if progress.hangs(done) {
+			debug.SetTraceback("all")
+			panic(fmt.Sprintf("%s hangs with -seed %d", t.Name(), seed))
+		}
+	}()
 	began := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, seed)
+		progress.trace.Store(w.trace)
 		found := live(w)
 		if w.bucket != nil {
 			close(w.bucket.over)

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
@@ -20,6 +21,7 @@ const maxTrace = 64 << 20
 // trace holds the faults and the nodes' log lines, in order.
 type trace struct {
 	began  time.Time
+	size   atomic.Int64 // of text, for the watchdog, which must not wait for mu
 	mu     sync.Mutex
 	text   []byte
 	faults []string
@@ -37,6 +39,7 @@ func (tr *trace) Write(b []byte) (int, error) {
 	}
 	if len(tr.text) < maxTrace {
 		tr.text = append(tr.text, b...)
+		tr.size.Store(int64(len(tr.text)))
 	}
 	return len(b), nil
 }
