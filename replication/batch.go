@@ -15,6 +15,8 @@ type batch struct {
 	bytes   int64     // the size of its requests
 	made    time.Time // when it was added to the outbox
 	encoded []byte    // an empty batch, sent instead of reqs once their clients no longer wait for replies
+
+	barriers []*Request // rejected barriers, which are answered after reqs
 }
 
 // appendTo encodes the batch.

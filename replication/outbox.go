@@ -17,6 +17,7 @@ type outbox struct {
 	sent    int      // how many of the batches were sent to the current leader
 	pass    uint64   // incremented each time sending restarts from the first batch
 	last    uint64   // the number of the newest batch
+	running *batch   // the batch between applied and recycle
 	free    []*batch
 }
 
@@ -76,6 +77,9 @@ func (o *outbox) applied(number uint64) *batch {
 	}
 	b := o.batches[0]
 	o.drop(1)
+	if b.encoded == nil {
+		o.running = b
+	}
 	return b
 }
 
@@ -112,13 +116,32 @@ func (o *outbox) drop(n int) {
 	o.sent = max(o.sent-n, 0)
 }
 
-// recycle keeps an applied batch for newBatch.
+// deferBarrier attaches a rejected barrier to the newest unanswered batch. It returns false if there is none.
+func (o *outbox) deferBarrier(r *Request) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	b := o.running
+	if n := len(o.batches); n > 0 && o.batches[n-1].encoded == nil {
+		b = o.batches[n-1]
+	}
+	if b != nil {
+		b.barriers = append(b.barriers, r)
+	}
+	return b != nil
+}
+
+// recycle answers the barriers of an applied batch, and keeps the batch for newBatch.
 func (o *outbox) recycle(b *batch) {
 	clear(b.reqs)
-	*b = batch{reqs: b.reqs[:0]}
 	o.mu.Lock()
+	barriers := b.barriers
+	*b = batch{reqs: b.reqs[:0]}
+	o.running = nil
 	o.free = append(o.free, b)
 	o.mu.Unlock()
+	for _, r := range barriers {
+		r.To.Fill(NotRun, ReplyInterrupted())
+	}
 }
 
 // renumber drops all batches, for which no client may be waiting, and continues numbering after last.
@@ -213,7 +236,8 @@ func (o *outbox) abandon(before time.Time) (reqs []*Request) {
 		}
 		b.encoded = entry.AppendBatch(nil, b.origin, b.number, 0)
 		reqs = append(reqs, b.reqs...)
-		b.reqs = nil
+		reqs = append(reqs, b.barriers...)
+		b.reqs, b.barriers = nil, nil
 	}
 	return reqs
 }

@@ -38,7 +38,7 @@ func (p *proposer) refuse(err error) {
 		if !r.logged() {
 			reads = append(reads, r)
 		} else {
-			r.To.Fill(NotRun, text)
+			p.refuseLogged(r, text)
 		}
 	}
 	p.refuseQueue(text, func(r *Request) bool {
@@ -49,6 +49,13 @@ func (p *proposer) refuse(err error) {
 		return true
 	})
 	p.readIndexer.addReads(reads)
+}
+
+// refuseLogged rejects a request that must be logged. A barrier first waits for the batches in flight, which may still be committed.
+func (p *proposer) refuseLogged(r *Request, text []byte) {
+	if !r.isBarrier() || !p.outbox.deferBarrier(r) {
+		r.To.Fill(NotRun, text)
+	}
 }
 
 // refuseAll rejects all queued requests, including all reads except local ones.
@@ -69,7 +76,7 @@ func (p *proposer) refuseQueue(text []byte, read func(*Request) bool) {
 		r := p.reqs[p.first]
 		size := r.size() // before Fill, after which the request must not be accessed
 		if r.logged() {
-			r.To.Fill(NotRun, text)
+			p.refuseLogged(r, text)
 		} else if !read(r) {
 			break
 		}

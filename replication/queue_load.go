@@ -16,6 +16,11 @@ func Barrier(kind Kind, to Replier) *Request {
 	return &Request{Kind: kind, SlotsVersion: AnySlots, Pipeline: allPipelines, Exec: []*Request{}, To: to}
 }
 
+// isBarrier also recognizes a barrier that another node has forwarded, which has no Pipeline.
+func (r *Request) isBarrier() bool {
+	return r.SlotsVersion == AnySlots && r.Exec != nil && len(r.Exec) == 0
+}
+
 // maxLoadDelay is how long loaded requests wait for the loads of later ones, in order to share a sync.
 const maxLoadDelay = 10 * time.Millisecond
 

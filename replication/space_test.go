@@ -222,3 +222,33 @@ func TestElectionWithoutSpace(t *testing.T) {
 		}
 	})
 }
+
+// After a barrier's reply, the router sends later writes through another replica.
+func TestRejectedBarrierWaitsForEarlierWrites(t *testing.T) {
+	for name, recovers := range map[string]bool{"the write commits": true, "the write times out": false} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				g := newGroup(t, 3)
+				m := g.others(g.leader())[0]
+				g.dropKinds("P")
+				write := m.submit(replication.Change, "PUSH", "l", "v")
+				time.Sleep(100 * time.Millisecond)
+				m.fill(true)
+				barrier := slot{make(chan string, 1)}
+				m.Submit([]*replication.Request{replication.Barrier(replication.Change, barrier)})
+				if recovers {
+					defer time.AfterFunc(time.Second, func() {
+						m.fill(false)
+						g.dropKinds("")
+					}).Stop()
+				}
+				if reply := <-barrier.reply; len(write.reply) == 0 {
+					t.Fatalf("the barrier got %q while the write was in flight", reply)
+				}
+				if reply := <-write.reply; (reply == ":1\r\n") != recovers {
+					t.Errorf("the write got %q", reply)
+				}
+			})
+		})
+	}
+}

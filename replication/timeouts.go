@@ -136,6 +136,7 @@ func (tm *timeouts) restored(seen originState) {
 		var reqs []*Request
 		for _, b := range tm.p.outbox.upTo(seen.number) {
 			reqs = append(reqs, b.reqs...)
+			reqs = append(reqs, b.barriers...)
 		}
 		tm.giveUp(reqs, errInterrupted)
 	}

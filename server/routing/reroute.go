@@ -173,8 +173,8 @@ type drainOf struct {
 	route  *route
 }
 
-// Fill implements replication.Replier. It marks the route as drained whatever the outcome: if the empty transaction failed, the
-// earlier requests have failed too.
+// Fill implements replication.Replier. It marks the route as drained whatever the outcome, because even a rejected barrier is
+// answered after the earlier requests.
 func (d drainOf) Fill(replication.Outcome, []byte) {
 	d.route.drained.Store(true)
 	d.router.Refresh()
