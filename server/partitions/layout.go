@@ -55,6 +55,9 @@ func (l *Layout) Update(ctx context.Context, wg *sync.WaitGroup, all []Placement
 	return l.set.Forwarder.Reconcile()
 }
 
+// AnyFull reports whether Placement.Full is set for any partition.
+func (l *Layout) AnyFull() bool { return l.refusing.Load() != nil }
+
 // placement returns a partition's Placement from the last Update.
 func (l *Layout) placement(id replication.PartitionID) (w Placement, there bool) {
 	layout := l.layout.Load()

@@ -112,7 +112,7 @@ func (ob *Observer) stalled(node uint64) bool {
 func (ob *Observer) AddFacts(f *overview.Facts) {
 	t := ob.Topology()
 	f.Sidelined = ob.stalled(uint64(t.Self))
-	f.PeerNoMemory = ob.m.Replicas.anyFull.Load()
+	f.PeerNoMemory = ob.m.partitions.Layout.AnyFull()
 	f.FewDisks = ob.remoteQuorumLowOnDisk(t)
 	for _, p := range t.Partitions {
 		if p.Leader == 0 && (p.Slots != nil || p.Number == 0) {

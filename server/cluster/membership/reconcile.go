@@ -6,7 +6,6 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -26,8 +25,6 @@ type Replicas struct {
 	m           *Membership
 	changed     syncx.Signal // wakes reconcile when the meta group's state changes
 	reconciling syncx.Mutex  // held while replicas are added, dropped or replaced
-
-	anyFull atomic.Bool // isFull holds for some partition
 }
 
 // reconcile adds the replicas that the meta group assigns to this node, and drops the others, until ctx ends.
@@ -54,7 +51,6 @@ func (rs *Replicas) reconcileOnce(ctx context.Context) (pause time.Duration) {
 	state := rs.m.Cluster.Meta.State()
 	rs.m.partitions.Layout.SetMigrations(migrationsOf(state))
 	if rs.m.partitions.Follows() { // on a standby the archive, not the meta group, determines which partitions exist
-		rs.anyFull.Store(false)
 		if !rs.m.partitions.Layout.Update(ctx, rs.m.running, nil) {
 			return watchEvery
 		}
@@ -75,7 +71,6 @@ func (rs *Replicas) reconcileOnce(ctx context.Context) (pause time.Duration) {
 			pause = watchEvery
 		}
 	}
-	rs.anyFull.Store(slices.ContainsFunc(layout, func(p partitions.Placement) bool { return p.Full }))
 	if !rs.m.partitions.Layout.Update(ctx, rs.m.running, layout) {
 		pause = watchEvery
 	}

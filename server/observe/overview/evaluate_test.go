@@ -122,6 +122,24 @@ func TestFindings(t *testing.T) {
 			refuse(r, overview.Facts{Oldest: 6 * time.Second}, 1, 2)
 		}, func(r shop) { refuse(r, overview.Facts{Oldest: 4 * time.Second}, 0, 1, 2) }},
 		{overview.Refuses, "No client can write: maxmemory is reached.", func(r shop) { refuse(r, overview.Facts{NoMemory: true}, 0, 1, 2) }, func(r shop) { r.Nodes[0].MemoryLow = true }},
+		{overview.Refuses, "Clients cannot write to some partitions: the disk is full on a:1 and b:1.", func(r shop) {
+			r.Leaders[1].Slots, r.Leaders[1].Voters = "8192-16383", []string{"c"}
+			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
+			refuse(r, overview.Facts{FewDisks: true}, 2)
+		}, func(r shop) {
+			r.Leaders[1].Slots = "8192-16383"
+			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
+			refuse(r, overview.Facts{FewDisks: true}, 2)
+		}},
+		{overview.Refuses, "Clients cannot write to some partitions: maxmemory is reached on a:1.", func(r shop) {
+			r.Leaders[1].Slots, r.Leaders[1].Voters = "8192-16383", []string{"b", "c"}
+			refuse(r, overview.Facts{NoMemory: true}, 0)
+			refuse(r, overview.Facts{PeerNoMemory: true}, 1, 2)
+		}, func(r shop) {
+			r.Leaders[1].Slots = "8192-16383"
+			refuse(r, overview.Facts{NoMemory: true}, 0)
+			refuse(r, overview.Facts{PeerNoMemory: true}, 1, 2)
+		}},
 		{overview.Refuses, "No client can write since 11:57: the disk is full on a:1 and b:1.", func(r shop) {
 			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
 			refuse(r, overview.Facts{FewDisks: true}, 2)

@@ -96,11 +96,30 @@ func (r *Report) checkWrites() {
 			continue // likewise
 		case len(on[w]) == up:
 			i.About, i.Says = noClient, "can write"+r.since(refuse)+": "+w.Why
+		case len(refuse) == up && r.hasWritablePartition(on):
+			i.Says = "cannot write to some partitions" + r.since(refuse) + ": " + w.Why + " on " + addrs(on[w])
 		case len(refuse) == up:
 			i.About, i.Says = noClient, "can write"+r.since(refuse)+": "+w.Why+" on "+addrs(on[w])
 		}
 		r.add(i)
 	}
+}
+
+// hasWritablePartition reports whether a partition's voters refuse only the writes to partitions on other nodes.
+func (r *Report) hasWritablePartition(on map[Writes][]*Node) bool {
+	return slices.ContainsFunc(r.Leaders, func(l Leader) bool {
+		votersWith := func(f Facts) (count int) {
+			for _, n := range on[WritesOf(&f)] {
+				if slices.Contains(l.Voters, n.ID) {
+					count++
+				}
+			}
+			return count
+		}
+		hasDisks := votersWith(Facts{FewDisks: true}) > len(l.Voters)/2
+		hasMemory := votersWith(Facts{PeerNoMemory: true}) == len(l.Voters)+len(l.Learners)
+		return l.Slots != "" && (hasDisks || hasMemory)
+	})
 }
 
 // since returns the time since which all the nodes have refused writes, such as " since 10:31". It returns "" if any node does not
