@@ -86,12 +86,28 @@ func (c Client) Abort(stream string, ids ...string) ([]bool, error) {
 	return c.once(append([]any{"XQ.ABORT", stream}, redisconn.Args(ids)...)...).BoolSlice()
 }
 
-// AbortRedriven cancels the jobs that redrives have added in the place of a dead one, and reports whether it did.
-func (c Client) AbortRedriven(stream, id string) (bool, error) {
+// AbortRedriven cancels the jobs that redrives have added in the place of dead ones. It returns the IDs for which it canceled none.
+func (c Client) AbortRedriven(stream string, ids ...string) (others []string, err error) {
+	if len(ids) == 0 {
+		return nil, nil
+	}
 	queues, err := c.WorkQueues(stream)
 	if err != nil && !errcode.Is(err, errcode.NoSuchKey) {
-		return false, err
+		return ids, err
 	}
+	for i, id := range ids {
+		aborted, err := c.abortSuccessors(stream, queues, id)
+		if err != nil {
+			return append(others, ids[i:]...), err
+		}
+		if !aborted {
+			others = append(others, id)
+		}
+	}
+	return others, nil
+}
+
+func (c Client) abortSuccessors(stream string, queues []Group, id string) (bool, error) {
 	var successors []string
 	for _, g := range queues {
 		j, err := c.Job(stream, string(g.Name), id)

@@ -145,13 +145,11 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, ids []string) (Do
 	}
 	var others []string
 	for i, ok := range canceled {
-		if !ok && err == nil {
-			ok, err = a.XQ(ctx).AbortRedriven(stream, ids[i])
-		}
 		if !ok {
 			others = append(others, ids[i])
 		}
 	}
+	others, err = a.XQ(ctx).AbortRedriven(stream, others...)
 	count := display.Count(len(ids)-len(others), "job", "jobs")
 	if err != nil {
 		return Done{}, fmt.Errorf("canceled %s; cannot check whether %s was redriven with a new ID: %w", count, strings.Join(others, " or "), err)

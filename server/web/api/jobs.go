@@ -26,11 +26,11 @@ func (j *jobs) GetByName(ctx context.Context, r *millracev1.NamedJobRequest) (*m
 
 func (j *jobs) Cancel(ctx context.Context, r *millracev1.CancelJobRequest) (*millracev1.CancelJobResponse, error) {
 	aborted, err := j.xq(ctx).Abort(r.Stream, r.Id)
-	cancelled := slices.Contains(aborted, true)
-	if err == nil && !cancelled {
-		cancelled, err = j.xq(ctx).AbortRedriven(r.Stream, r.Id)
+	if err != nil || slices.Contains(aborted, true) {
+		return &millracev1.CancelJobResponse{Cancelled: err == nil}, err
 	}
-	return &millracev1.CancelJobResponse{Cancelled: cancelled}, err
+	others, err := j.xq(ctx).AbortRedriven(r.Stream, r.Id)
+	return &millracev1.CancelJobResponse{Cancelled: len(others) == 0}, err
 }
 
 // visibleJob returns what the caller may see of a job. It omits the revision, against which the
