@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -66,6 +67,31 @@ func TestHaltedReplicaAwaitsTheSnapshotOfEachLeader(t *testing.T) {
 		g.isolate(l, true)
 		time.Sleep(20 * time.Second)
 		g.find(3).submit(replication.Change, "PUSH", "l", "v").want(t, ":1\r\n")
+	})
+}
+
+// A commit notification implies that the entry has the leader's term, but a halted leader may have applied no such entry.
+func TestHaltedLeaderSendsNoCommitOverANewLink(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) })
+		g := &group{t: t, cut: make(map[[2]uint64]bool)}
+		g.transport = func(to *raft.InmemTransport) raftshim.Transport { return slowTransfer{to, time.Minute} }
+		g.joinOnDisks(3)
+		l := g.leader()
+		l.WithWriteLock(func() { l.lists.lost = os.ErrNotExist })
+		g.find(2).submit(replication.Change, "COLD")
+		time.Sleep(100 * time.Millisecond)
+		var sent [256]atomic.Bool
+		g.mu.Lock()
+		g.copies = func(_, _ uint64, body []byte) int {
+			sent[body[0]].Store(true)
+			return 1
+		}
+		g.mu.Unlock()
+		l.Linked(3, true)
+		if !sent['L'].Load() || sent['C'].Load() {
+			t.Errorf("it announced its term: %t; it sent a commit: %t", sent['L'].Load(), sent['C'].Load())
+		}
 	})
 }
 

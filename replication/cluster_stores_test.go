@@ -110,6 +110,22 @@ func TestReplicaCatchesUpAfterAFailedWrite(t *testing.T) {
 	}
 }
 
+func TestReplicaThatCannotStoreItsTermStops(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		g := newFaultyGroup(t, 3, replication.ReadsLinearizable)
+		paused := g.find(3)
+		g.faults[paused.node].Inject(rafttest.SetUint64, math.MaxInt, 1)
+		g.lead(g.find(2))
+		time.Sleep(time.Second)
+		if paused.log.count("raft-replica-paused") == 0 {
+			t.Fatal("the replica is not paused")
+		}
+		paused.end()
+		g.restart(paused)
+		g.wantServing()
+	})
+}
+
 func TestUnreadableCommittedEntryStopsTheNodeWithAnError(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		g := newFaultyGroup(t, 3, replication.ReadsLinearizable)

@@ -19,7 +19,7 @@ import (
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
-// openFake returns a broker whose server passes XADD and XREAD to reply, with the connection's number.
+// openFake returns a broker whose server passes XADD, XREAD and XQ.LAYOUT to reply, with the connection's number.
 func openFake(t *testing.T, reply func(w io.Writer, conn int)) *millrace.Broker {
 	serve := func(conn net.Conn, n int) {
 		defer conn.Close()
@@ -29,7 +29,7 @@ func openFake(t *testing.T, reply func(w io.Writer, conn int)) *millrace.Broker 
 				return
 			}
 			switch command.([]any)[0] {
-			case "xadd", "xread":
+			case "xadd", "xread", "XQ.LAYOUT":
 				reply(conn, n)
 			case "info":
 				fmt.Fprint(conn, "+redis_version:8.6\r\n")
@@ -114,4 +114,21 @@ func TestRetriesEndWithTheDeduplicationWindow(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFailedSetupOfATopicIsRetriedBeyondTheWindow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		replies := []string{"*0\r\n", "+1-1\r\n"}
+		b := openFake(t, func(w io.Writer, _ int) {
+			if time.Since(began) > 200*time.Second {
+				fmt.Fprint(w, replies[0])
+				replies = replies[1:]
+			}
+		})
+		b.Shards = 2
+		q := messaging.Queue{Broker: b, Topic: "jobs", Group: "g", Timeout: time.Hour}
+		_, err := q.Add(t.Context(), messaging.Message{})
+		must.OK(t, err)
+	})
 }

@@ -92,7 +92,7 @@ func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport rafts
 	conf.NoSnapshotRestoreOnStart = true
 	conf.LeaderLeaseTimeout = electionTimeout - raftshim.HurryBy
 	p.shim = raftshim.New(transport, p, o)
-	p.raft, err = raft.NewRaft(conf, new(raft.MockFSM), p.shim.LogStore(), p.shim.StableStore(), p.shim.SnapshotStore(snapshots), p.shim)
+	p.raft, err = raft.NewRaft(conf, new(stateless), p.shim.LogStore(), p.shim.StableStore(), p.shim.SnapshotStore(snapshots), p.shim)
 	must(err)
 	p.shim.Attach(p.raft)
 	p.opened.Store(true)
@@ -101,6 +101,11 @@ func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport rafts
 	must(p.shim.CampaignIfSoleVoter())
 	return p
 }
+
+// stateless is a state machine that accepts any snapshot.
+type stateless struct{ raft.MockFSM }
+
+func (*stateless) Restore(io.ReadCloser) error { return nil }
 
 // bareReplica is Raft behind a shim, without a partition. It is healthy and never waits for a link.
 type bareReplica struct {

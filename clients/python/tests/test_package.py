@@ -74,6 +74,13 @@ class RejectionTest(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "ack_wait must be from 0.1 seconds"):
             millrace.Worker("rejected5", print, url=url, ack_wait=0.03)
 
+    def test_abort_reports_that_it_cannot_look_for_a_redriven_job(self):
+        db.execute_command("ACL", "SETUSER", "blind", "on", ">secret", "~*", "+@all", "-xq.job")
+        db.xgroup_create("blind", "workers", mkstream=True)
+        db.execute_command("XQ.SET", "blind", "GROUP", "workers", "ACKWAIT", 1000)
+        with self.assertRaisesRegex(redis.ResponseError, "xq.job"):
+            millrace.Queue("blind", url=f"redis://blind:secret@127.0.0.1:{port}").abort("1-1")
+
     def test_key_that_is_not_a_stream_is_named(self):
         db.set("string", "a")
         with self.assertRaisesRegex(redis.ResponseError, "^WRONGTYPE.*key 'string'"):
