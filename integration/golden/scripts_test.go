@@ -26,7 +26,9 @@ type scriptLog struct {
 	level           uint32
 }
 
-var scriptLogs = []scriptLog{{"0.2.0", "0.2.0", 2}, {"0.2.0", "0.3.0", 2}, {"0.3.0", "0.3.0", 3}, {"0.4.0", "0.4.0", 4}, {"0.5.0", "0.5.0", 5}}
+var scriptLogs = []scriptLog{
+	{"0.2.0", "0.2.0", 2}, {"0.2.0", "0.3.0", 2}, {"0.3.0", "0.3.0", 3}, {"0.4.0", "0.4.0", 4}, {"0.5.0", "0.5.0", 5}, {"0.6.0", "0.6.0", 6},
+}
 
 func (l scriptLog) name() string { return fmt.Sprintf("%s-level-%d", l.writer, l.level) }
 
