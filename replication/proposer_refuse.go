@@ -158,6 +158,9 @@ func (p *proposer) refuseStuck() {
 	switch full := p.space.refusalOfGroup(); {
 	case !p.hasWork() && p.readIndexer.empty():
 	case p.term.down(time.Now(), p.giveUp):
+		if full != nil { // the winner of an election cannot begin its term
+			p.refuse(full)
+		}
 		p.refuseAll(p.term.timeoutError())
 	case !p.hasWork():
 	case full != nil:

@@ -252,3 +252,29 @@ func TestRejectedBarrierWaitsForEarlierWrites(t *testing.T) {
 		})
 	}
 }
+
+// The winner cannot commit the first entry of its term, so the partition stays without a leader.
+func TestFullDisksAreReportedAfterAnElection(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		g := newGroup(t, 3)
+		l := g.leader()
+		g.isolate(l, true)
+		g.isolate(g.find(3), true)
+		l.submit(replication.Change, "PUSH", "l", "v") // with the longer log, it wins again
+		time.Sleep(30 * time.Second)
+		g.find(2).fill(true)
+		g.isolate(l, false)
+		g.isolate(g.find(3), true)
+		time.Sleep(30 * time.Second)
+		if o := l.Obstacles(); !o.NoSpace || !o.NoLeader {
+			t.Errorf("obstacles: %+v", o)
+		}
+		if reply := <-l.submit(replication.Change, "PUSH", "l", "v").reply; !strings.HasPrefix(reply, "-MISCONF") {
+			t.Errorf("a write got %q", reply)
+		}
+		l.submit(replication.Read, "LEN", "l").want(t, string(replication.ReplyTimedOut(false)))
+		g.find(2).fill(false)
+		g.isolate(g.find(3), false)
+		g.wantServing()
+	})
+}

@@ -122,7 +122,7 @@ func (f *Facts) status() (state WriteState, why, do string) {
 		return f.stalled()
 	case len(f.NoLeader) > 0 && f.BrokenOut+f.BrokenIn > 0:
 		return WritesNoLeader, f.brokenLinks(), "Use another node, and check firewalls and routes between the cluster addresses"
-	case len(f.NoLeader) > 0:
+	case len(f.NoLeader) > 0 && !f.FewDisks: // a new leader needs a quorum that can store its first entry
 		return WritesNoLeader, display.Plural(len(f.NoLeader), "partition ", "partitions ") + display.List(f.NoLeader) + display.Plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"
 	case f.DiskFull:
 		return WritesNoDisk, diskIsFull, "Free up disk space; no restart is needed"

@@ -2,6 +2,7 @@ package overview_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -27,7 +28,7 @@ func TestWritesOf(t *testing.T) {
 		{func(f *overview.Facts) { f.BrokenIn, f.BrokenOut = 0, 2 }, "no-leader", "this node cannot connect to 2 running nodes. Use another node, and check firewalls and routes between the cluster addresses."},
 		{func(f *overview.Facts) { f.BrokenIn = 2 }, "no-leader", "2 running nodes cannot connect to this node. Use another node, and check firewalls and routes between the cluster addresses."},
 		{func(f *overview.Facts) { f.NoLeader = []int{0, 2} }, "no-leader", "partitions 0, 2 have no leader. Start the nodes that are down."},
-		{func(f *overview.Facts) { f.NoLeader = []int{2} }, "no-leader", "partition 2 has no leader. Start the nodes that are down."},
+		{func(f *overview.Facts) { f.NoLeader, f.FewDisks = []int{2}, false }, "no-leader", "partition 2 has no leader. Start the nodes that are down."},
 		{func(f *overview.Facts) { f.DiskFull = true }, "disk", "the disk is full. Free up disk space; no restart is needed."},
 		{func(f *overview.Facts) { f.DiskStill = 7 * time.Second }, "disk", "the disk has not responded for 7 seconds. Check the disk."},
 		{func(f *overview.Facts) { f.CatchesUp = true }, "disk", "the disk was full, and the node is catching up with the other nodes. Wait for it to finish."},
@@ -84,6 +85,15 @@ func TestTrimmingIsAdvisedOnlyIfItCanHelp(t *testing.T) {
 	} {
 		if w := overview.WritesOf(&overview.Facts{DiskLow: true, LittleData: little}); w.Do != want || w.Serves() {
 			t.Errorf("with little data %t: %+v", little, w)
+		}
+	}
+}
+
+func TestFullDisksAreNamedWhenTheyLeaveNoLeader(t *testing.T) {
+	for full, want := range map[bool]overview.WriteState{false: overview.WritesFewDisks, true: overview.WritesNoDisk} {
+		w := overview.WritesOf(&overview.Facts{NoLeader: []int{0}, FewDisks: true, DiskFull: full})
+		if w.State != want || !strings.HasPrefix(w.Do, "Free up") {
+			t.Errorf("%s: %v", w.State, w)
 		}
 	}
 }
