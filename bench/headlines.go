@@ -59,7 +59,7 @@ func topics() []topic {
 			{"BullMQ jobs, added and completed", "scripts/bullmq", 0, redises},
 		}},
 		{"Memory", []headline{
-			{"stream entry of 100 bytes", "memory/entry", 0, redises},
+			{"stream entry of 100 bytes, with stream-memory all", "memory/entry", 0, redises},
 			{"string of 10 bytes, with its key", "memory/strings/1M", 0, redises},
 			{"list element of 12 bytes", "memory/list", 0, redises},
 			{"waiting BullMQ job", "memory/job", 0, redises},
