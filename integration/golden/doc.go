@@ -20,8 +20,8 @@
 //	go test ./integration/golden -run TestWrite -args -version 0.6.0 -program PATH
 //
 // This fails if commands.txt lacks a command or option that the log can contain. Everything that a release can log is therefore
-// present in a preserved log. In the transcripts, idle times are written as <int>. The commands must leave no work for maintenance,
-// which would change the digest.
+// present in a preserved log. The commands must leave no work for maintenance, which would change the digest. In the transcripts,
+// idle times and ages are written as <int>. If a reply has changed, the test records their values: replace those afterward.
 //
 // The same command writes a cluster's archive, with the expected replies, to testdata/archives. Every later version replays it,
 // because a restore or a standby applies hours of log written by another version.
