@@ -113,7 +113,7 @@ func (ob *Observer) AddFacts(f *overview.Facts) {
 	t := ob.Topology()
 	f.Sidelined = ob.stalled(uint64(t.Self))
 	f.PeerNoMemory = ob.m.partitions.Layout.AnyFull()
-	f.FewDisks = ob.remoteQuorumLowOnDisk(t)
+	f.FewDisks = ob.remoteQuorumsLowOnDisk(t)
 	for _, p := range t.Partitions {
 		if p.Leader == 0 && (p.Slots != nil || p.Number == 0) {
 			f.NoLeader = append(f.NoLeader, p.Number)
@@ -136,21 +136,27 @@ func (ob *Observer) AddFacts(f *overview.Facts) {
 	}
 }
 
-// remoteQuorumLowOnDisk reports whether a partition without a replica on this node has too few voters with disk space.
-func (ob *Observer) remoteQuorumLowOnDisk(t *commands.Topology) bool {
+// remoteQuorumsLowOnDisk returns the partitions without a replica on this node that have too few voters with disk space.
+func (ob *Observer) remoteQuorumsLowOnDisk(t *commands.Topology) (numbers []int) {
 	var low []uint64
 	for id, n := range ob.m.Cluster.Monitor.Assessment().Nodes {
 		if n.Low || n.Full {
 			low = append(low, id)
 		}
 	}
-	return len(low) > 0 && slices.ContainsFunc(t.Partitions, func(p commands.ClusterPartition) bool {
+	if len(low) == 0 {
+		return nil
+	}
+	for _, p := range t.Partitions {
 		var voters []uint64
 		for _, node := range p.Nodes {
 			if !slices.Contains(p.Learners, node) {
 				voters = append(voters, uint64(node))
 			}
 		}
-		return p.Slots != nil && !slices.Contains(p.Nodes, t.Self) && partitions.NeedsAnyOf(low, voters, ob.UpNodes())
-	})
+		if p.Slots != nil && !slices.Contains(p.Nodes, t.Self) && partitions.NeedsAnyOf(low, voters, ob.UpNodes()) {
+			numbers = append(numbers, p.Number)
+		}
+	}
+	return numbers
 }

@@ -65,7 +65,9 @@ func (h *Health) WritesAfter(silent time.Duration) overview.Writes {
 	for _, pt := range h.o.Partitions.Serving() {
 		o := pt.Obstacles()
 		f.CatchesUp = f.CatchesUp || o.CatchesUp
-		f.FewDisks = f.FewDisks || o.NoSpace || pt.QuorumLowOnDisk()
+		if o.NoSpace || pt.QuorumLowOnDisk() {
+			f.FewDisks = append(f.FewDisks, int(pt.ID))
+		}
 		f.Oldest = max(f.Oldest, o.Oldest)
 	}
 	for _, client := range h.o.Partitions.Forwarder.Clients() {

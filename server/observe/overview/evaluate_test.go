@@ -113,7 +113,7 @@ func TestFindings(t *testing.T) {
 		{overview.Refuses, "No client can write: the disk is full. Free up disk space; no restart is needed.", func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1, 2) }, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1) }},
 		{overview.Refuses, "No client can write: the disk is full on a:1 and b:1.", func(r shop) {
 			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
-			refuse(r, overview.Facts{FewDisks: true}, 2)
+			refuse(r, overview.Facts{FewDisks: []int{0}}, 2)
 		}, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1) }},
 		{overview.Refuses, "Clients cannot write on b:1: the disk is full.", func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 1) }, func(r shop) { r.Nodes[1].DiskLow = true }},
 		{overview.Refuses, "Clients cannot write on b:1: the disk is full.", func(r shop) { r.Nodes[1].Writes, r.Nodes[1].Refuses = overview.Writes{}, true }, func(r shop) { r.Nodes[1].Writes = overview.Writes{} }}, // as version 0.2.0 reports it
@@ -125,14 +125,14 @@ func TestFindings(t *testing.T) {
 		{overview.Refuses, "Clients cannot write to some partitions: the disk is full on a:1 and b:1.", func(r shop) {
 			r.Leaders[1].Slots, r.Leaders[1].Voters = "8192-16383", []string{"c"}
 			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
-			refuse(r, overview.Facts{FewDisks: true}, 2)
+			refuse(r, overview.Facts{FewDisks: []int{0}}, 2)
 		}, func(r shop) {
 			r.Leaders[1].Slots = "8192-16383"
 			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
-			refuse(r, overview.Facts{FewDisks: true}, 2)
+			refuse(r, overview.Facts{FewDisks: []int{0}}, 2)
 		}},
 		{overview.Refuses, "Clients cannot write to some partitions: maxmemory is reached on a:1.", func(r shop) {
-			r.Leaders[1].Slots, r.Leaders[1].Voters = "8192-16383", []string{"b", "c"}
+			r.Leaders[1].Slots, r.Leaders[1].Voters, r.Leaders[1].Learners = "8192-16383", []string{"b"}, []string{"c"}
 			refuse(r, overview.Facts{NoMemory: true}, 0)
 			refuse(r, overview.Facts{PeerNoMemory: true}, 1, 2)
 		}, func(r shop) {
@@ -142,7 +142,7 @@ func TestFindings(t *testing.T) {
 		}},
 		{overview.Refuses, "No client can write since 11:57: the disk is full on a:1 and b:1.", func(r shop) {
 			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
-			refuse(r, overview.Facts{FewDisks: true}, 2)
+			refuse(r, overview.Facts{FewDisks: []int{0}}, 2)
 			since(r, 9, 5, 3)
 		}, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1, 2); since(r, 9, 5, 3) }},
 		{overview.Refuses, "Clients cannot write on a:1 and b:1 since 11:55: the disk is full.", func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1); since(r, 9, 5) }, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1); since(r, 9) }}, // b:1 does not report the time

@@ -105,19 +105,20 @@ func (r *Report) checkWrites() {
 	}
 }
 
-// hasWritablePartition reports whether a partition's voters refuse only the writes to partitions on other nodes.
+// hasWritablePartition reports whether a partition's replicas refuse only the writes to partitions on other nodes.
 func (r *Report) hasWritablePartition(on map[Writes][]*Node) bool {
 	return slices.ContainsFunc(r.Leaders, func(l Leader) bool {
-		votersWith := func(f Facts) (count int) {
+		countWith := func(f Facts, ids []string) (count int) {
 			for _, n := range on[WritesOf(&f)] {
-				if slices.Contains(l.Voters, n.ID) {
+				if slices.Contains(ids, n.ID) {
 					count++
 				}
 			}
 			return count
 		}
-		hasDisks := votersWith(Facts{FewDisks: true}) > len(l.Voters)/2
-		hasMemory := votersWith(Facts{PeerNoMemory: true}) == len(l.Voters)+len(l.Learners)
+		replicas := slices.Concat(l.Voters, l.Learners)
+		hasDisks := countWith(Facts{FewDisks: []int{0}}, l.Voters) > len(l.Voters)/2 // the status does not name the partition
+		hasMemory := countWith(Facts{PeerNoMemory: true}, replicas) == len(replicas)
 		return l.Slots != "" && (hasDisks || hasMemory)
 	})
 }

@@ -152,7 +152,7 @@ func TestRestart(t *testing.T) {
 		{"one has a full disk", func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 2) }, "Clients cannot write on c:1: the disk is full. Only c:1 can be restarted now: c:1 has no disk space for its log; free up disk space first."},
 		{"two have a full disk", func(r shop) {
 			refuse(r, overview.Facts{DiskFull: true}, 1, 2)
-			refuse(r, overview.Facts{FewDisks: true}, 0)
+			refuse(r, overview.Facts{FewDisks: []int{0}}, 0)
 		}, "No client can write: the disk is full on b:1 and c:1. Do not restart any running node: b:1 and c:1 have no disk space for their log."},
 		{"as version 0.2.0 reports it, without voters", func(r shop) { r.Meta.Voters, r.Leaders[0].Voters, r.Leaders[1].Voters = nil, nil, nil }, "Any node can be restarted now, one at a time."},
 	} {

@@ -2,6 +2,7 @@ package overview
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -72,7 +73,7 @@ type Facts struct {
 	LittleData   bool          // deleting all data would not end DiskLow
 	DiskStill    time.Duration // age of the oldest unfinished disk operation
 	CatchesUp    bool          // its log was out of disk space, and still lags behind the other nodes
-	FewDisks     bool          // a majority of the nodes are out of disk space or unreachable
+	FewDisks     []int         // partitions whose quorum needs a node that is out of disk space
 	Oldest       time.Duration // age of the oldest uncommitted write
 	Running      time.Duration // how long a command or script has been blocking a partition
 	Standalone   bool
@@ -103,6 +104,8 @@ func WritesOf(f *Facts) (w Writes) {
 }
 
 func (f *Facts) status() (state WriteState, why, do string) {
+	// A new leader needs a quorum that can store its first entry, so full disks can be the cause.
+	leaderless := slices.DeleteFunc(slices.Clone(f.NoLeader), func(p int) bool { return slices.Contains(f.FewDisks, p) })
 	switch {
 	case f.Silent >= hangsAfter:
 		return WritesHang, "the node has not responded to its own PING for " + display.Age(f.Silent), "Restart it"
@@ -122,15 +125,15 @@ func (f *Facts) status() (state WriteState, why, do string) {
 		return f.stalled()
 	case len(f.NoLeader) > 0 && f.BrokenOut+f.BrokenIn > 0:
 		return WritesNoLeader, f.brokenLinks(), "Use another node, and check firewalls and routes between the cluster addresses"
-	case len(f.NoLeader) > 0 && !f.FewDisks: // a new leader needs a quorum that can store its first entry
-		return WritesNoLeader, display.Plural(len(f.NoLeader), "partition ", "partitions ") + display.List(f.NoLeader) + display.Plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"
+	case len(leaderless) > 0:
+		return WritesNoLeader, display.Plural(len(leaderless), "partition ", "partitions ") + display.List(leaderless) + display.Plural(len(leaderless), " has", " have") + " no leader", "Start the nodes that are down"
 	case f.DiskFull:
 		return WritesNoDisk, diskIsFull, "Free up disk space; no restart is needed"
 	case f.DiskStill >= lateAfter:
 		return f.stalled()
 	case f.CatchesUp:
 		return WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"
-	case f.DiskLow && (f.Standalone || f.FewDisks):
+	case f.DiskLow && (f.Standalone || len(f.FewDisks) > 0):
 		return WritesNoDisk, diskIsFull, adviceTrimHere
 	case f.DiskLow && f.LittleData:
 		return WritesNoDisk, diskIsFull, "Free up disk space, because trimming streams would not free enough; no restart is needed"
@@ -150,7 +153,7 @@ func (f *Facts) status() (state WriteState, why, do string) {
 			"Stop the slow commands listed by SLOWLOG GET, and start any nodes that are down"
 	case f.ArchiveLate:
 		return WritesArchive, "the archive lag exceeds backup-log-within", "Restore access to backup-to"
-	case f.FewDisks:
+	case len(f.FewDisks) > 0:
 		return WritesFewDisks, "too few nodes can store writes for a quorum", "Free up space on full disks, and start any nodes that are down"
 	case f.Running >= lateAfter:
 		return WritesWait, "a command or script has been running for " + display.Age(f.Running), "Wait for it to finish; SLOWLOG GET then lists it"

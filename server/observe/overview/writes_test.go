@@ -28,13 +28,13 @@ func TestWritesOf(t *testing.T) {
 		{func(f *overview.Facts) { f.BrokenIn, f.BrokenOut = 0, 2 }, "no-leader", "this node cannot connect to 2 running nodes. Use another node, and check firewalls and routes between the cluster addresses."},
 		{func(f *overview.Facts) { f.BrokenIn = 2 }, "no-leader", "2 running nodes cannot connect to this node. Use another node, and check firewalls and routes between the cluster addresses."},
 		{func(f *overview.Facts) { f.NoLeader = []int{0, 2} }, "no-leader", "partitions 0, 2 have no leader. Start the nodes that are down."},
-		{func(f *overview.Facts) { f.NoLeader, f.FewDisks = []int{2}, false }, "no-leader", "partition 2 has no leader. Start the nodes that are down."},
+		{func(f *overview.Facts) { f.NoLeader = []int{2} }, "no-leader", "partition 2 has no leader. Start the nodes that are down."},
 		{func(f *overview.Facts) { f.DiskFull = true }, "disk", "the disk is full. Free up disk space; no restart is needed."},
 		{func(f *overview.Facts) { f.DiskStill = 7 * time.Second }, "disk", "the disk has not responded for 7 seconds. Check the disk."},
 		{func(f *overview.Facts) { f.CatchesUp = true }, "disk", "the disk was full, and the node is catching up with the other nodes. Wait for it to finish."},
 		{func(f *overview.Facts) { f.Standby = true }, "standby", "this is a standby. Send writes to the primary, or promote this cluster."},
 		{func(f *overview.Facts) { f.ArchiveLate = true }, "archive", "the archive lag exceeds backup-log-within. Restore access to backup-to."},
-		{func(f *overview.Facts) { f.FewDisks = true }, "disks", "too few nodes can store writes for a quorum. Free up space on full disks, and start any nodes that are down."},
+		{func(f *overview.Facts) { f.FewDisks = []int{1} }, "disks", "too few nodes can store writes for a quorum. Free up space on full disks, and start any nodes that are down."},
 		{func(f *overview.Facts) { f.Running = 6 * time.Second }, "waiting", "a command or script has been running for 6 seconds. Wait for it to finish; SLOWLOG GET then lists it."},
 		{func(f *overview.Facts) { f.Oldest = 6 * time.Second }, "waiting", "writes have been waiting to commit for 6 seconds. Check the nodes for overload, the leader's disk, and the network between the nodes."},
 		{func(f *overview.Facts) { f.NoMemory = true }, "memory", "maxmemory is reached. Acknowledge and trim entries, or raise maxmemory."},
@@ -68,7 +68,7 @@ func TestLowDiskServesUnlessOtherNodesAcceptWrites(t *testing.T) {
 		serves bool
 	}{
 		"standalone": {overview.Facts{DiskLow: true, Standalone: true}, true},
-		"a quorum":   {overview.Facts{DiskLow: true, FewDisks: true}, true},
+		"a quorum":   {overview.Facts{DiskLow: true, FewDisks: []int{0}}, true},
 		"a minority": {overview.Facts{DiskLow: true}, false},
 		"a full log": {overview.Facts{DiskLow: true, DiskFull: true, Standalone: true}, false},
 	} {
@@ -91,9 +91,16 @@ func TestTrimmingIsAdvisedOnlyIfItCanHelp(t *testing.T) {
 
 func TestFullDisksAreNamedWhenTheyLeaveNoLeader(t *testing.T) {
 	for full, want := range map[bool]overview.WriteState{false: overview.WritesFewDisks, true: overview.WritesNoDisk} {
-		w := overview.WritesOf(&overview.Facts{NoLeader: []int{0}, FewDisks: true, DiskFull: full})
+		w := overview.WritesOf(&overview.Facts{NoLeader: []int{0}, FewDisks: []int{0}, DiskFull: full})
 		if w.State != want || !strings.HasPrefix(w.Do, "Free up") {
 			t.Errorf("%s: %v", w.State, w)
 		}
+	}
+}
+
+func TestFullDisksDoNotHideAnotherPartitionWithoutALeader(t *testing.T) {
+	w := overview.WritesOf(&overview.Facts{NoLeader: []int{0, 1}, FewDisks: []int{0}})
+	if w.Serves() || w.Why != "partition 1 has no leader" {
+		t.Errorf("%s: %v", w.State, w)
 	}
 }
