@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/replication/entry"
@@ -18,6 +19,9 @@ type batch struct {
 
 	barriers []*Request // rejected barriers, which are answered after reqs
 }
+
+// unanswered returns the requests that wait for the batch, in the order of their replies.
+func (b *batch) unanswered() []*Request { return slices.Concat(b.reqs, b.barriers) }
 
 // appendTo encodes the batch.
 func (b *batch) appendTo(to []byte) []byte {

@@ -235,8 +235,7 @@ func (o *outbox) abandon(before time.Time) (reqs []*Request) {
 			continue
 		}
 		b.encoded = entry.AppendBatch(nil, b.origin, b.number, 0)
-		reqs = append(reqs, b.reqs...)
-		reqs = append(reqs, b.barriers...)
+		reqs = append(reqs, b.unanswered()...)
 		b.reqs, b.barriers = nil, nil
 	}
 	return reqs

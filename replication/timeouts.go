@@ -135,8 +135,7 @@ func (tm *timeouts) restored(seen originState) {
 	if seen.Boot == tm.p.Origin.Boot {
 		var reqs []*Request
 		for _, b := range tm.p.outbox.upTo(seen.number) {
-			reqs = append(reqs, b.reqs...)
-			reqs = append(reqs, b.barriers...)
+			reqs = append(reqs, b.unanswered()...)
 		}
 		tm.giveUp(reqs, errInterrupted)
 	}
