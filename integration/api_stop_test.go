@@ -22,7 +22,7 @@ func TestAPIReleasesEntriesOfConsumersAtAStop(t *testing.T) {
 	conn := grpcTo(t, p.console())
 	follow := got(api.NewStreamsClient(conn).Follow(t.Context(), &api.FollowRequest{Stream: "s"}))(t)
 	got(follow.Recv())(t)
-	ann := begin(t, conn, &api.ConsumeRequest{Stream: "s", Group: "g", Consumer: "ann"})
+	ann := begin(t, conn, &api.ConsumeRequest{Stream: "s", Group: "g", Consumer: "ann", FailOnDisconnect: true}) // the stop is not the worker's failure
 	if has := idsOf(got(ann.Recv())(t)); len(has) != 1 {
 		t.Fatalf("ann has %q", has)
 	}

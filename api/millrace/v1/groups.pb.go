@@ -197,10 +197,15 @@ type ConsumeRequest struct {
 	Release     []string `protobuf:"bytes,7,rep,name=release,proto3" json:"release,omitempty"`
 	Extend      []string `protobuf:"bytes,8,rep,name=extend,proto3" json:"extend,omitempty"`
 	// The result of each job in acknowledge, and the progress of the only job in extend. See Acknowledge and Extend.
-	Results       [][]byte `protobuf:"bytes,9,rep,name=results,proto3" json:"results,omitempty"`
-	Progress      []byte   `protobuf:"bytes,10,opt,name=progress,proto3,oneof" json:"progress,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Results  [][]byte `protobuf:"bytes,9,rep,name=results,proto3" json:"results,omitempty"`
+	Progress []byte   `protobuf:"bytes,10,opt,name=progress,proto3,oneof" json:"progress,omitempty"`
+	// The IDs of entries whose attempt has failed. A work queue retries them after its backoff, or dead-letters them at its limit.
+	Fail []string `protobuf:"bytes,11,rep,name=fail,proto3" json:"fail,omitempty"`
+	// In the first request: if the client crashes, is cut off or cancels the call, its unacknowledged entries are treated like those
+	// in fail. To stop without using up attempts, close the sending side and wait for the call to end.
+	FailOnDisconnect bool `protobuf:"varint,12,opt,name=fail_on_disconnect,json=failOnDisconnect,proto3" json:"fail_on_disconnect,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ConsumeRequest) Reset() {
@@ -301,6 +306,20 @@ func (x *ConsumeRequest) GetProgress() []byte {
 		return x.Progress
 	}
 	return nil
+}
+
+func (x *ConsumeRequest) GetFail() []string {
+	if x != nil {
+		return x.Fail
+	}
+	return nil
+}
+
+func (x *ConsumeRequest) GetFailOnDisconnect() bool {
+	if x != nil {
+		return x.FailOnDisconnect
+	}
+	return false
 }
 
 type ConsumeResponse struct {
@@ -2385,7 +2404,7 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x06fields\x18\x02 \x03(\v2\x12.millrace.v1.FieldR\x06fields\x12\x1e\n" +
 	"\n" +
 	"deliveries\x18\x03 \x01(\x03R\n" +
-	"deliveries\"\xbd\x02\n" +
+	"deliveries\"\xff\x02\n" +
 	"\x0eConsumeRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1a\n" +
@@ -2398,7 +2417,9 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x06extend\x18\b \x03(\tR\x06extend\x12\x18\n" +
 	"\aresults\x18\t \x03(\fR\aresults\x12\x1f\n" +
 	"\bprogress\x18\n" +
-	" \x01(\fH\x00R\bprogress\x88\x01\x01B\v\n" +
+	" \x01(\fH\x00R\bprogress\x88\x01\x01\x12\x12\n" +
+	"\x04fail\x18\v \x03(\tR\x04fail\x12,\n" +
+	"\x12fail_on_disconnect\x18\f \x01(\bR\x10failOnDisconnectB\v\n" +
 	"\t_progress\"\xa9\x01\n" +
 	"\x0fConsumeResponse\x125\n" +
 	"\n" +

@@ -47,7 +47,7 @@ type GroupsClient interface {
 	// Creates a group, and the stream if it does not exist.
 	Create(ctx context.Context, in *CreateGroupRequest, opts ...grpc.CallOption) (*CreateGroupResponse, error)
 	// Streams entries to a consumer, with at most max_pending unacknowledged at a time. When the call ends for any reason, its
-	// unacknowledged entries are immediately redelivered to other consumers.
+	// unacknowledged entries are immediately redelivered to other consumers, unless fail_on_disconnect applies.
 	Consume(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ConsumeRequest, ConsumeResponse], error)
 	// Delivers entries to a consumer.
 	Read(ctx context.Context, in *ReadGroupRequest, opts ...grpc.CallOption) (*ReadGroupResponse, error)
@@ -260,7 +260,7 @@ type GroupsServer interface {
 	// Creates a group, and the stream if it does not exist.
 	Create(context.Context, *CreateGroupRequest) (*CreateGroupResponse, error)
 	// Streams entries to a consumer, with at most max_pending unacknowledged at a time. When the call ends for any reason, its
-	// unacknowledged entries are immediately redelivered to other consumers.
+	// unacknowledged entries are immediately redelivered to other consumers, unless fail_on_disconnect applies.
 	Consume(grpc.BidiStreamingServer[ConsumeRequest, ConsumeResponse]) error
 	// Delivers entries to a consumer.
 	Read(context.Context, *ReadGroupRequest) (*ReadGroupResponse, error)

@@ -5,6 +5,8 @@ import (
 	"crypto/rand"
 	"errors"
 	"io"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 func (g *groups) Read(ctx context.Context, r *millracev1.ReadGroupRequest) (*millracev1.ReadGroupResponse, error) {
@@ -35,7 +38,7 @@ func (g *groups) Read(ctx context.Context, r *millracev1.ReadGroupRequest) (*mil
 			return nil, err
 		}
 		if ctx.Err() != nil { // the client has disconnected or canceled the call
-			return nil, errors.Join(ctx.Err(), reader.release(context.WithoutCancel(ctx), idsOf(response.Deliveries)))
+			return nil, errors.Join(ctx.Err(), reader.release(context.WithoutCancel(ctx), idsOf(response.Deliveries), xq.Failure{}))
 		}
 		if len(response.Deliveries) > 0 || !time.Now().Before(until) {
 			return response, nil
@@ -59,12 +62,14 @@ type consumeCall struct {
 	*groupReader
 	stream grpc.BidiStreamingServer[millracev1.ConsumeRequest, millracev1.ConsumeResponse]
 	limit  int
+	unsent []string // entries that were read after the call had ended
 
 	sendMu sync.Mutex // serializes responses
 
 	mu    sync.Mutex
-	held  map[string]struct{} // entries that are delivered but neither acknowledged nor released
-	freed chan struct{}       // signaled when held shrinks
+	reads int            // the number of the latest read
+	held  map[string]int // entries that are delivered but neither acknowledged nor released, with the number of their read
+	freed chan struct{}  // signaled when held shrinks
 }
 
 func (g *groups) Consume(stream grpc.BidiStreamingServer[millracev1.ConsumeRequest, millracev1.ConsumeResponse]) error {
@@ -88,12 +93,22 @@ func (g *groups) Consume(stream grpc.BidiStreamingServer[millracev1.ConsumeReque
 		return err
 	}
 	defer reader.close()
-	c := &consumeCall{groupReader: reader, stream: stream, limit: limit, held: map[string]struct{}{}, freed: make(chan struct{}, 1)}
+	c := &consumeCall{groupReader: reader, stream: stream, limit: limit, held: map[string]int{}, freed: make(chan struct{}, 1)}
 	err = c.run(first)
+	var failure xq.Failure
+	if first.FailOnDisconnect && err != nil && endedByClient(stream.Context()) {
+		failure = xq.Failure{Failed: true, Error: "the worker disconnected"}
+	}
 	late, cancel := context.WithTimeout(context.WithoutCancel(stream.Context()), releaseTimeout)
 	defer cancel()
-	c.finish(late, first.Consumer == "")
+	c.finish(late, first.Consumer == "", failure)
 	return err
+}
+
+// endedByClient reports whether a streaming call was canceled, timed out or lost its connection. When the node ends a call, it sets
+// its own cause.
+func endedByClient(ctx context.Context) bool {
+	return ctx.Err() != nil && errors.Is(context.Cause(ctx), ctx.Err())
 }
 
 // run delivers entries and handles the client's requests concurrently, until either side ends.
@@ -139,21 +154,33 @@ func (c *consumeCall) deliver(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		c.mu.Lock()
-		for _, d := range deliveries {
-			c.held[d.Id] = struct{}{}
-		}
-		c.mu.Unlock()
 		if ctx.Err() != nil {
+			c.unsent = idsOf(deliveries)
 			return ctx.Err()
 		}
 		if len(deliveries) == 0 {
 			continue
 		}
+		c.hold(deliveries)
 		if err := c.send(&millracev1.ConsumeResponse{Deliveries: deliveries}); err != nil {
 			return err
 		}
 	}
+}
+
+func (c *consumeCall) hold(deliveries []*millracev1.Delivery) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.reads++
+	for _, d := range deliveries {
+		c.held[d.Id] = c.reads
+	}
+}
+
+func (c *consumeCall) latestRead() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.reads
 }
 
 func (c *consumeCall) capacity() int {
@@ -187,6 +214,7 @@ func (c *consumeCall) handleRequests(ctx context.Context, r *millracev1.ConsumeR
 
 func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRequest) error {
 	response := new(millracev1.ConsumeResponse)
+	read := c.latestRead()
 	if len(r.Acknowledge)+len(r.Results) > 0 {
 		dropped, err := c.acknowledge(ctx, r)
 		if err != nil {
@@ -194,13 +222,19 @@ func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRe
 		}
 		response.ResultsDropped = dropped
 		response.Acknowledged = r.Acknowledge
-		c.forget(r.Acknowledge)
+		c.forget(r.Acknowledge, read)
 	}
 	if len(r.Release) > 0 {
-		if err := c.release(ctx, r.Release); err != nil {
+		if err := c.release(ctx, r.Release, xq.Failure{}); err != nil {
 			return err
 		}
-		c.forget(r.Release)
+		c.forget(r.Release, read)
+	}
+	if len(r.Fail) > 0 {
+		if err := c.release(ctx, r.Fail, xq.Failure{Failed: true}); err != nil {
+			return err
+		}
+		c.forget(r.Fail, read)
 	}
 	if len(r.Extend) > 0 || r.Progress != nil {
 		extended, err := (&groups{API: c.API}).Extend(ctx, &millracev1.ExtendRequest{
@@ -210,7 +244,7 @@ func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRe
 			return err
 		}
 		response.Lost = extended.Lost
-		c.forget(extended.Lost)
+		c.forget(extended.Lost, read)
 	}
 	if len(response.Acknowledged)+len(response.Lost) == 0 {
 		return nil
@@ -232,12 +266,15 @@ func (c *consumeCall) acknowledge(ctx context.Context, r *millracev1.ConsumeRequ
 	return true, err
 }
 
-// forget removes entries from held, which frees capacity for further deliveries.
-func (c *consumeCall) forget(ids []string) {
+// forget removes entries from held, which frees capacity for further deliveries. It keeps those that were redelivered after the
+// given read, which can happen before their release returns.
+func (c *consumeCall) forget(ids []string, read int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, id := range ids {
-		delete(c.held, id)
+		if c.held[id] <= read {
+			delete(c.held, id)
+		}
 	}
 	select {
 	case c.freed <- struct{}{}:
@@ -247,19 +284,16 @@ func (c *consumeCall) forget(ids []string) {
 
 // finish releases the entries that the client did not acknowledge. It deletes a temporary consumer, unless the connection has failed:
 // entries that never arrived here may then be pending for the consumer, and deleting the consumer would lose them.
-func (c *consumeCall) finish(ctx context.Context, temporary bool) {
+func (c *consumeCall) finish(ctx context.Context, temporary bool, failure xq.Failure) {
 	c.mu.Lock()
-	ids := make([]string, 0, len(c.held))
-	for id := range c.held {
-		ids = append(ids, id)
-	}
+	ids := slices.Collect(maps.Keys(c.held))
 	c.mu.Unlock()
-	err := c.release(ctx, ids)
+	err := errors.Join(c.release(ctx, ids, failure), c.release(ctx, c.unsent, xq.Failure{}))
 	if err == nil && temporary && c.conn.Err() == nil && !c.mayHavePending(ctx) {
 		err = c.do(ctx, "XGROUP", "DELCONSUMER", c.key, c.group, c.consumer).Err()
 	}
 	if err != nil {
-		c.logger.Debug("failed to release entries of a Consume call; they stay pending until another consumer claims them", "entries", len(ids), "err", err)
+		c.logger.Debug("failed to release entries of a Consume call; they stay pending until another consumer claims them", "entries", len(ids)+len(c.unsent), "err", err)
 	}
 }
 

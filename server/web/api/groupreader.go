@@ -75,12 +75,13 @@ func (r *groupReader) unblock(ctx context.Context, over <-chan struct{}) {
 	}
 }
 
-// release returns entries to the group. Other consumers can get them immediately, as if they had never been delivered.
-func (r *groupReader) release(ctx context.Context, ids []string) error {
+// release returns entries to the group. With the zero Failure, other consumers can get them immediately, as if
+// they had never been delivered.
+func (r *groupReader) release(ctx context.Context, ids []string, failure xq.Failure) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	_, err := r.xq(ctx).Nack(xq.Jobs{Stream: r.key, Group: r.group, Consumer: r.consumer, IDs: ids}, xq.Failure{})
+	_, err := r.xq(ctx).Nack(xq.Jobs{Stream: r.key, Group: r.group, Consumer: r.consumer, IDs: ids}, failure)
 	return err
 }
 
