@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc/metadata"
+
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -16,12 +18,12 @@ func TestAPIConsumeCountsAttempts(t *testing.T) {
 	p := serve(t, t.TempDir())
 	c := p.client()
 	// queue creates a work queue with two attempts for each job, and returns a worker's first request.
-	queue := func(t *testing.T, name string, jobs int) *api.ConsumeRequest {
+	queue := func(t *testing.T, name string, jobs int, options ...any) *api.ConsumeRequest {
 		for i := range jobs {
 			mustDo(t, c, "XADD", name, i+1, "f", "v")
 		}
 		mustDo(t, c, "XGROUP", "CREATE", name, "g", "0")
-		mustDo(t, c, "XQ.SET", name, "GROUP", "g", "ACKWAIT", 3_600_000, "DEADLETTER", 2, name+":dead")
+		mustDo(t, c, append([]any{"XQ.SET", name, "GROUP", "g", "ACKWAIT", 3_600_000, "DEADLETTER", 2, name + ":dead"}, options...)...)
 		return &api.ConsumeRequest{Stream: name, Group: "g", MaxPending: 1, FailOnDisconnect: true}
 	}
 	receive := func(t *testing.T, call api.Groups_ConsumeClient, id string, attempt int) {
@@ -49,10 +51,46 @@ func TestAPIConsumeCountsAttempts(t *testing.T) {
 			return strings.Contains(fmt.Sprint(dead), "the worker disconnected")
 		})
 	})
+	for i, name := range []string{"a crash", "a failure that releases the other jobs"} {
+		t.Run(name+" counts only for the first job of an ordered queue", func(t *testing.T) {
+			first, conn := queue(t, fmt.Sprintf("{order%d}", i), 50, "EXCLUSIVE"), grpcTo(t, p.console())
+			first.MaxPending = 100
+			call := begin(t, conn, first)
+			ids := idsOf(got(call.Recv())(t))
+			if name == "a crash" {
+				check(t, conn.Close())
+				call = begin(t, grpcTo(t, p.console()), first)
+			} else {
+				check(t, call.Send(&api.ConsumeRequest{Fail: ids[:1], Release: ids[1:]}))
+			}
+			for next := 0; next < len(ids); {
+				response := got(call.Recv())(t)
+				for _, d := range response.Deliveries {
+					if d.Id != ids[next] || (d.Deliveries == 2) != (next == 0) {
+						t.Fatalf("job %d is %v", next, d)
+					}
+					next++
+				}
+				check(t, call.Send(&api.ConsumeRequest{Acknowledge: idsOf(response)}))
+			}
+		})
+	}
+	t.Run("a stop that cannot release its jobs fails", func(t *testing.T) {
+		mustDo(t, c, "ACL", "SETUSER", "shop", "on", ">sesame", "~*", "+@all", "-xq.nack")
+		ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Basic c2hvcDpzZXNhbWU=")
+		call := got(api.NewGroupsClient(grpcTo(t, p.console())).Consume(ctx))(t)
+		check(t, call.Send(queue(t, "{denied}", 1)))
+		receive(t, call, "1-0", 1)
+		check(t, call.CloseSend())
+		if err := ended(call); !strings.Contains(err.Error(), "PermissionDenied") {
+			t.Errorf("the call ended with %v", err)
+		}
+	})
 	t.Run("a worker continues after more dead letters than max_pending", func(t *testing.T) {
 		call := begin(t, grpcTo(t, p.console()), queue(t, "{fail}", 3))
 		for range 3 * 2 {
-			check(t, call.Send(&api.ConsumeRequest{Fail: idsOf(got(call.Recv())(t))}))
+			short := strings.TrimSuffix(idsOf(got(call.Recv())(t))[0], "-0")
+			check(t, call.Send(&api.ConsumeRequest{Fail: []string{short}}))
 		}
 		waittest.Until(t, "all jobs are dead letters", func() bool { return got(c.XLen(t.Context(), "{fail}:dead").Result())(t) == 3 })
 	})

@@ -201,7 +201,7 @@ type ConsumeRequest struct {
 	Progress []byte   `protobuf:"bytes,10,opt,name=progress,proto3,oneof" json:"progress,omitempty"`
 	// The IDs of entries whose attempt has failed. A work queue retries them after its backoff, or dead-letters them at its limit.
 	Fail []string `protobuf:"bytes,11,rep,name=fail,proto3" json:"fail,omitempty"`
-	// In the first request: if the client crashes, is cut off or cancels the call, its unacknowledged entries are treated like those
+	// In the first request: if the client disconnects or cancels the call, its unacknowledged entries are treated like those
 	// in fail. To stop without using up attempts, close the sending side and wait for the call to end.
 	FailOnDisconnect bool `protobuf:"varint,12,opt,name=fail_on_disconnect,json=failOnDisconnect,proto3" json:"fail_on_disconnect,omitempty"`
 	unknownFields    protoimpl.UnknownFields

@@ -1,11 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"io"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -62,14 +62,10 @@ type consumeCall struct {
 	*groupReader
 	stream grpc.BidiStreamingServer[millracev1.ConsumeRequest, millracev1.ConsumeResponse]
 	limit  int
+	held   *heldEntries
 	unsent []string // entries that were read after the call had ended
 
 	sendMu sync.Mutex // serializes responses
-
-	mu    sync.Mutex
-	reads int            // the number of the latest read
-	held  map[string]int // entries that are delivered but neither acknowledged nor released, with the number of their read
-	freed chan struct{}  // signaled when held shrinks
 }
 
 func (g *groups) Consume(stream grpc.BidiStreamingServer[millracev1.ConsumeRequest, millracev1.ConsumeResponse]) error {
@@ -93,16 +89,15 @@ func (g *groups) Consume(stream grpc.BidiStreamingServer[millracev1.ConsumeReque
 		return err
 	}
 	defer reader.close()
-	c := &consumeCall{groupReader: reader, stream: stream, limit: limit, held: map[string]int{}, freed: make(chan struct{}, 1)}
+	c := &consumeCall{groupReader: reader, stream: stream, limit: limit, held: newHeldEntries()}
 	err = c.run(first)
 	var failure xq.Failure
 	if first.FailOnDisconnect && err != nil && endedByClient(stream.Context()) {
-		failure = xq.Failure{Failed: true, Error: "the worker disconnected"}
+		failure = xq.Failure{Failed: true, Error: "failed: the worker disconnected"}
 	}
 	late, cancel := context.WithTimeout(context.WithoutCancel(stream.Context()), releaseTimeout)
 	defer cancel()
-	c.finish(late, first.Consumer == "", failure)
-	return err
+	return cmp.Or(err, c.finish(late, first.Consumer == "", failure))
 }
 
 // endedByClient reports whether a streaming call was canceled, timed out or lost its connection. When the node ends a call, it sets
@@ -144,7 +139,7 @@ func (c *consumeCall) deliver(ctx context.Context) error {
 		capacity := c.capacity()
 		for capacity <= 0 {
 			select {
-			case <-c.freed:
+			case <-c.held.freed:
 				capacity = c.capacity()
 			case <-ctx.Done():
 				return ctx.Err()
@@ -161,33 +156,14 @@ func (c *consumeCall) deliver(ctx context.Context) error {
 		if len(deliveries) == 0 {
 			continue
 		}
-		c.hold(deliveries)
+		c.held.add(idsOf(deliveries))
 		if err := c.send(&millracev1.ConsumeResponse{Deliveries: deliveries}); err != nil {
 			return err
 		}
 	}
 }
 
-func (c *consumeCall) hold(deliveries []*millracev1.Delivery) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.reads++
-	for _, d := range deliveries {
-		c.held[d.Id] = c.reads
-	}
-}
-
-func (c *consumeCall) latestRead() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.reads
-}
-
-func (c *consumeCall) capacity() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.limit - len(c.held)
-}
+func (c *consumeCall) capacity() int { return c.limit - c.held.count() }
 
 func (c *consumeCall) send(response *millracev1.ConsumeResponse) error {
 	c.sendMu.Lock()
@@ -214,7 +190,7 @@ func (c *consumeCall) handleRequests(ctx context.Context, r *millracev1.ConsumeR
 
 func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRequest) error {
 	response := new(millracev1.ConsumeResponse)
-	read := c.latestRead()
+	latest := c.held.latest()
 	if len(r.Acknowledge)+len(r.Results) > 0 {
 		dropped, err := c.acknowledge(ctx, r)
 		if err != nil {
@@ -222,19 +198,17 @@ func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRe
 		}
 		response.ResultsDropped = dropped
 		response.Acknowledged = r.Acknowledge
-		c.forget(r.Acknowledge, read)
+		c.held.forget(r.Acknowledge, latest)
 	}
-	if len(r.Release) > 0 {
-		if err := c.release(ctx, r.Release, xq.Failure{}); err != nil {
-			return err
-		}
-		c.forget(r.Release, read)
-	}
-	if len(r.Fail) > 0 {
+	if len(r.Fail)+len(r.Release) > 0 {
+		// Failures come first, or an ordered queue could redeliver the released jobs before the failed one.
 		if err := c.release(ctx, r.Fail, xq.Failure{Failed: true}); err != nil {
 			return err
 		}
-		c.forget(r.Fail, read)
+		if err := c.release(ctx, r.Release, xq.Failure{}); err != nil {
+			return err
+		}
+		c.held.forget(slices.Concat(r.Fail, r.Release), latest)
 	}
 	if len(r.Extend) > 0 || r.Progress != nil {
 		extended, err := (&groups{API: c.API}).Extend(ctx, &millracev1.ExtendRequest{
@@ -244,7 +218,7 @@ func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRe
 			return err
 		}
 		response.Lost = extended.Lost
-		c.forget(extended.Lost, read)
+		c.held.forget(extended.Lost, latest)
 	}
 	if len(response.Acknowledged)+len(response.Lost) == 0 {
 		return nil
@@ -266,35 +240,17 @@ func (c *consumeCall) acknowledge(ctx context.Context, r *millracev1.ConsumeRequ
 	return true, err
 }
 
-// forget removes entries from held, which frees capacity for further deliveries. It keeps those that were redelivered after the
-// given read, which can happen before their release returns.
-func (c *consumeCall) forget(ids []string, read int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, id := range ids {
-		if c.held[id] <= read {
-			delete(c.held, id)
-		}
-	}
-	select {
-	case c.freed <- struct{}{}:
-	default:
-	}
-}
-
 // finish releases the entries that the client did not acknowledge. It deletes a temporary consumer, unless the connection has failed:
 // entries that never arrived here may then be pending for the consumer, and deleting the consumer would lose them.
-func (c *consumeCall) finish(ctx context.Context, temporary bool, failure xq.Failure) {
-	c.mu.Lock()
-	ids := slices.Collect(maps.Keys(c.held))
-	c.mu.Unlock()
-	err := errors.Join(c.release(ctx, ids, failure), c.release(ctx, c.unsent, xq.Failure{}))
-	if err == nil && temporary && c.conn.Err() == nil && !c.mayHavePending(ctx) {
-		err = c.do(ctx, "XGROUP", "DELCONSUMER", c.key, c.group, c.consumer).Err()
+func (c *consumeCall) finish(ctx context.Context, temporary bool, failure xq.Failure) error {
+	if err := cmp.Or(c.release(ctx, c.held.inOrder(), failure), c.release(ctx, c.unsent, xq.Failure{})); err != nil {
+		c.logger.Debug("failed to release entries of a Consume call; they stay pending until another consumer claims them", "err", err)
+		return err
 	}
-	if err != nil {
-		c.logger.Debug("failed to release entries of a Consume call; they stay pending until another consumer claims them", "entries", len(ids)+len(c.unsent), "err", err)
+	if temporary && c.conn.Err() == nil && !c.mayHavePending(ctx) {
+		_ = c.do(ctx, "XGROUP", "DELCONSUMER", c.key, c.group, c.consumer) // a consumer that remains holds no entries
 	}
+	return nil
 }
 
 // mayHavePending reports whether entries that never arrived may be pending for the consumer. A read of a topic succeeds even if the
