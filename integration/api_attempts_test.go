@@ -86,6 +86,15 @@ func TestAPIConsumeCountsAttempts(t *testing.T) {
 			t.Errorf("the call ended with %v", err)
 		}
 	})
+	t.Run("a stop succeeds after the queue was deleted", func(t *testing.T) {
+		call := begin(t, grpcTo(t, p.console()), queue(t, "{deleted}", 1))
+		receive(t, call, "1-0", 1)
+		mustDo(t, c, "DEL", "{deleted}")
+		check(t, call.CloseSend())
+		if err := ended(call); !errors.Is(err, io.EOF) {
+			t.Errorf("the call ended with %v", err)
+		}
+	})
 	t.Run("a worker continues after more dead letters than max_pending", func(t *testing.T) {
 		call := begin(t, grpcTo(t, p.console()), queue(t, "{fail}", 3))
 		for range 3 * 2 {

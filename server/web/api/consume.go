@@ -243,7 +243,11 @@ func (c *consumeCall) acknowledge(ctx context.Context, r *millracev1.ConsumeRequ
 // finish releases the entries that the client did not acknowledge. It deletes a temporary consumer, unless the connection has failed:
 // entries that never arrived here may then be pending for the consumer, and deleting the consumer would lose them.
 func (c *consumeCall) finish(ctx context.Context, temporary bool, failure xq.Failure) error {
-	if err := cmp.Or(c.release(ctx, c.held.inOrder(), failure), c.release(ctx, c.unsent, xq.Failure{})); err != nil {
+	err := cmp.Or(c.release(ctx, c.held.inOrder(), failure), c.release(ctx, c.unsent, xq.Failure{}))
+	if errcode.Is(err, errcode.NoGroup) {
+		return nil // a deleted group has nothing to release
+	}
+	if err != nil {
 		c.logger.Debug("failed to release entries of a Consume call; they stay pending until another consumer claims them", "err", err)
 		return err
 	}
