@@ -77,7 +77,7 @@ func topics() []topic {
 		{"Three nodes", []headline{
 			{"append, no pipelining", "cluster/publish", 0, nats},
 			{"append, pipeline of 16", "cluster/publish", 1, nats},
-			{"work queue: publish, deliver and acknowledge, 8 producers, 8 consumers", "cluster/queue", 0, []kind{rabbitmq}},
+			{"work queue, 8 producers and 8 consumers", "cluster/queue", 0, []kind{rabbitmq}},
 		}},
 	}
 }
