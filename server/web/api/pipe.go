@@ -166,8 +166,8 @@ func (p *pipe) receive(duplex *redisconn.Duplex, sent <-chan *exchange) {
 func (p *pipe) end(x *exchange, err error) {
 	x.cmd.SetErr(err)
 	p.lastProgress.Store(time.Now().UnixNano())
-	close(x.done)
 	<-p.inFlight
+	close(x.done)
 }
 
 // idle returns the time of the last progress, and reports whether no exchange is in flight.

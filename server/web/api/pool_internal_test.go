@@ -15,9 +15,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"google.golang.org/grpc/codes"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -252,6 +254,21 @@ func TestLoginIsCheckedAgainAfterAChangeOfUsers(t *testing.T) {
 		if err := <-stuck; !errors.Is(err, errUncertain) {
 			t.Errorf("a call that was under way: %v", err)
 		}
+	})
+}
+
+// Otherwise the caller's next call finds an outdated pipe busy, and leaves it open.
+func TestACallReturnsOnlyAfterItHasLeftItsPipe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &pipe{inFlight: make(chan struct{})} // unbuffered, so end blocks where it leaves the pipe
+		x := &exchange{cmd: redis.NewCmd(t.Context()), done: make(chan struct{})}
+		go p.end(x, nil)
+		synctest.Wait()
+		if syncx.Closed(x.done) {
+			t.Error("the call has returned, but still counts as in flight")
+		}
+		p.inFlight <- struct{}{}
+		<-x.done
 	})
 }
 
