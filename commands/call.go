@@ -26,6 +26,8 @@ type Request struct {
 	Proto        wire.Proto
 	InExec       bool // part of a transaction: the command never blocks, and a long read is not retried on a snapshot view
 	Woken        bool // the command was blocked and is being retried
+	Stops        bool // logged to decide whether later commands run, so a read only reports whether it would block
+	Detaches     bool // despite InExec, a group's read may continue in later log entries
 	DiscardReply bool // no client receives the reply, so it may be omitted
 	// Note is metadata that is written to the log with the command. For a script it holds the restrictions that ScriptNote encodes, or
 	// nil if there are none. For HIMPORT SET it holds the field names; see Fieldsets. For other commands it is a topic.Note.

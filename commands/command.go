@@ -82,7 +82,7 @@ const (
 )
 
 // Traits mark the commands that need special handling by the session.
-type Traits uint8
+type Traits uint16
 
 const (
 	// NeedsDebug rejects the command unless DEBUG is enabled on the node.
@@ -104,6 +104,13 @@ const (
 	// UsesFieldsets marks the HIMPORT subcommands, which either modify the field lists that the connection has prepared (Fieldsets) or
 	// need one of them in Request.Note.
 	UsesFieldsets
+	// Stateless marks a command of class Own or Barrier that changes nothing, and whose immediate reply
+	// does not depend on keys. It may run after later commands on keys.
+	Stateless
+	// Probes marks a blocking read that implements Request.Stops.
+	Probes
+	// BeginsMulti marks MULTI.
+	BeginsMulti
 )
 
 // KeySpec describes the positions of keys among the arguments, and how the command accesses them. It mirrors the key specifications of
@@ -270,6 +277,18 @@ type Command struct {
 
 // Has reports whether the command has the trait.
 func (c *Command) Has(t Traits) bool { return c.Traits&t != 0 }
+
+// NeedsPartition reports whether the command runs on a partition's state, rather than in its session.
+func (c *Command) NeedsPartition() bool { return c.Class == Log || c.Class == Read }
+
+// SpansPartitions reports whether the command has no keys, and runs in all partitions.
+func (c *Command) SpansPartitions() bool { return c.Spread != nil && len(c.Keys) == 0 }
+
+// MayHoldConnection reports whether later commands of a connection may have to wait for the reply to
+// the command, or to the transaction that it begins.
+func (c *Command) MayHoldConnection() bool {
+	return c.MayBlock != nil || c.Has(BeginsMulti) || c.SpansPartitions() || c.Class == Barrier
+}
 
 // FullName returns the name as in errors and ACL rules: "xgroup|create".
 func (c *Command) FullName() string {

@@ -92,8 +92,8 @@ func checkTopicKeys(c *Call) error {
 // with other keys cannot, because later commands for those keys would overtake it.
 func checkTopicName(c *Call, keys int) error {
 	cmd := c.Command
-	forStreams := cmd.Categories&CatStream != 0 && cmd.Name != "xq.layout" || cmd.In("memory")
-	harmless := cmd.Flags&ReadOnly != 0 && !forStreams && cmd.Name != "dump" && !cmd.Has(Watches)
+	forStreams := cmd.isForStreams()
+	harmless := cmd.Flags&ReadOnly != 0 && !cmd.MayReadTopics() && !cmd.Has(Watches)
 	deletes := cmd.Name == "del" || cmd.Name == "unlink"
 	returns := c.Note == nil && cmd.TakesTopicNote()
 	switch {
@@ -110,6 +110,13 @@ func checkTopicName(c *Call, keys int) error {
 	}
 	return notOnTopic(cmd)
 }
+
+func (c *Command) isForStreams() bool {
+	return c.Categories&CatStream != 0 && c.Name != "xq.layout" || c.In("memory")
+}
+
+// MayReadTopics reports whether a read needs more of a topic than its name.
+func (c *Command) MayReadTopics() bool { return c.isForStreams() || c.Name == "dump" }
 
 // notOnTopic returns the error for a command that cannot work on a topic.
 func notOnTopic(cmd *Command) error {

@@ -30,7 +30,7 @@ var multi = Command{
 	Summary: "Starts a transaction.",
 	Since:   "1.2.0", Group: "transactions", Complexity: "O(1)",
 	Arity: 1, Flags: transactionFlags, Categories: CatFast | CatTransaction,
-	Class: Own, Traits: NotQueued,
+	Class: Own, Traits: NotQueued | BeginsMulti,
 	Serve: func(c *ServeCall) error {
 		if !c.Session.Multi() {
 			return errNestedMulti

@@ -3,6 +3,7 @@ package commands
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -35,6 +36,7 @@ var xread = Parsed(Command{
 	Keys:       []KeySpec{{Flags: []string{"RO", "access"}, Keyword: "STREAMS", Begin: 1, Last: -1, Step: 1, Limit: 2}},
 	FindKeys:   findReadKeys,
 	Class:      Read,
+	Traits:     Probes,
 	Spread:     spreadRead,
 	MayBlock:   mayBlock,
 	ranges:     rangesOfXRead,
@@ -64,6 +66,12 @@ func runXRead(c *Call, o readOptions) error {
 			return err
 		}
 		list = append(list, readPosition{s, after})
+	}
+	if c.Stops && c.Applying {
+		if !slices.ContainsFunc(list, func(p readPosition) bool { return p.more() }) {
+			c.Wait = o.wait(c.DBIndex)
+		}
+		return nil
 	}
 	for i := range list {
 		if list[i].s == nil {

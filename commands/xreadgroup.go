@@ -91,7 +91,7 @@ func runXReadGroup(c *Call, o readOptions) error {
 
 // blockOrReplyNull ends a read that has found nothing, and reports whether it blocks.
 func blockOrReplyNull(c *Call, o *readOptions, unfinished bool) bool {
-	if !o.block && !unfinished || c.InExec {
+	if !o.block && !unfinished || c.InExec && !c.Detaches {
 		c.Out = wire.AppendNullArray(c.Out, c.Proto)
 		return false
 	}

@@ -36,6 +36,11 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 		case a.skips(r):
 		case a.p.state.misrouted(r) && a.exec == nil:
 			a.returnMisrouted(r)
+		case a.exec != nil && r.Step.Has(Stops):
+			if !a.runUnlessBlocked(r) {
+				a.exec.Exec = reqs[:i]
+				return i
+			}
 		case a.runSeal(r):
 		case !r.logged():
 			a.runPiggybacked(r)
@@ -81,6 +86,9 @@ func (a *application) runLogged(r *Request) {
 		a.p.waits.returnAll()
 	}
 	if wait != nil && r.To != nil {
+		if a.exec != nil {
+			r.detach(a.exec)
+		}
 		a.notes.add(nil, r.Caused)
 		a.p.waits.add(r, wait)
 		return

@@ -65,14 +65,14 @@ func New(sm StateMachine, o Options) *Partition {
 
 // Submit queues requests to run in order. It does not retain the slice, and never blocks.
 func (p *Partition) Submit(reqs []*Request) {
-	p.state.noteTransactions(reqs)
+	p.state.prepareTransactions(reqs)
 	p.queue.add(reqs)
 }
 
 // Queue is like Submit, but may wake no goroutine. To run the requests, the caller must next call Help on a standalone node, and
 // Rounds.Start in a cluster.
 func (p *Partition) Queue(reqs []*Request) {
-	p.state.noteTransactions(reqs)
+	p.state.prepareTransactions(reqs)
 	switch {
 	case p.Solo != nil:
 		p.queue.put(reqs)

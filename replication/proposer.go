@@ -404,10 +404,21 @@ func (p *proposer) reserveFor(b *batch, r *Request) {
 	if p.waits.none() {
 		return
 	}
+	if r.Sequence {
+		p.reserveForSequence(b, r)
+		return
+	}
 	p.wakes = p.state.wakes(r, p.wakes[:0])
 	for _, wake := range p.wakes {
-		b.reqs = append(b.reqs, p.waits.allowed(p.waits.reserveFor(wake))...)
+		p.reserveWoken(b, wake)
 	}
+}
+
+// reserveWoken appends the blocked requests that wake may serve, and reports whether there are any.
+func (p *proposer) reserveWoken(b *batch, wake blocking.Wake) bool {
+	woken := p.waits.allowed(p.waits.reserveFor(wake))
+	b.reqs = append(b.reqs, woken...)
+	return len(woken) > 0
 }
 
 // takeBack requeues the requests of a standalone node's newest entry, which was not written to the log.

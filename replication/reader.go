@@ -31,15 +31,15 @@ func (re *reader) read(r *Request, now int64, piggybacked bool, notes *notifier)
 		re.returned(r)
 		return ReadDone
 	}
-	if r.Exec != nil {
-		return re.readExec(r, now, piggybacked, notes)
-	}
 	if (r.Kind == Ask || r.override == toRead) && !re.state.quiet(r, now) {
 		if r.Kind != Ask {
 			return ReadExpired
 		}
 		r.To.Fill(WouldChange, nil)
 		return ReadDone
+	}
+	if r.Exec != nil {
+		return re.readExec(r, now, piggybacked, notes)
 	}
 	buf := buffers.get()
 	reply, outcome := re.readInto(*buf, r, now, piggybacked, notes)
@@ -70,21 +70,34 @@ func (re *reader) readExec(r *Request, timeMs int64, piggybacked bool, t *notifi
 		r.To.Fill(NotRun, reply)
 		return ReadDone
 	}
-	replies := make([][]byte, len(r.Exec))
-	for i, c := range r.Exec {
-		reply, _, outcome := re.state.machine.Read(c, timeMs, piggybacked, nil)
-		if outcome == ReadExpired {
-			return outcome
-		}
-		replies[i] = reply
+	if r.Sequence {
+		re.readSequence(r, timeMs, piggybacked, t)
+		return ReadDone
 	}
 	begin := len(t.list)
-	for i, c := range r.Exec {
-		t.add(r.To, c.Caused)
-		c.To.Fill(Ran, replies[i])
+	if !re.readUnit(r.Exec, r.To, timeMs, piggybacked, t) {
+		return ReadExpired
 	}
 	t.answerExec(r.To, begin, wire.AppendSimple(nil, "OK"))
 	return ReadDone
+}
+
+// readUnit answers all of the reads, or none if one of them cannot complete now. Their notifications
+// accompany the reply to the whole request, which has the Replier to.
+func (re *reader) readUnit(reads []*Request, to Replier, timeMs int64, piggybacked bool, t *notifier) bool {
+	replies := make([][]byte, len(reads))
+	for i, c := range reads {
+		reply, wait, outcome := re.state.machine.Read(c, timeMs, piggybacked, nil)
+		if outcome != ReadDone || wait != nil {
+			return false
+		}
+		replies[i] = reply
+	}
+	for i, c := range reads {
+		t.add(to, c.Caused)
+		c.To.Fill(Ran, replies[i])
+	}
+	return true
 }
 
 // readNow runs reads until one cannot complete immediately. It returns the number of completed reads and the outcome of the next. It

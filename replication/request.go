@@ -67,12 +67,18 @@ type Request struct {
 	// Holds is set if later requests of the connection must not run before this request's reply, because they may go to other
 	// partitions, and there is no ordering across partitions. It is set together with RouteState.
 	Holds bool
+	// Followed tells the router that the connection has further commands, so it should avoid Holds.
+	Followed bool
 	// LedOnly tells the router to limit a read that spans all partitions to those that this node leads, if it leads any.
 	LedOnly bool
 	// InExec marks a command of a transaction: it never waits.
 	InExec bool
 	// Woken marks a blocked request that is being retried.
-	Woken    bool
+	Woken bool
+	// Sequence is set if Exec holds several commands or transactions of a pipeline, each with a Step.
+	// See sequence.go.
+	Sequence bool
+	Step     Step
 	override override
 	gone     uint32 // 1 if the client has disconnected, so that the request must not block; set by Abandon
 	// Exec holds the commands of a transaction. They run at one position in the log, and the request itself has no Args. Each command
@@ -153,6 +159,9 @@ func (r *Request) log() {
 		r.Kind, r.override = Change, asItIs
 	case Read, ReadHere:
 		r.override = toLog
+	}
+	if r.Sequence {
+		return // its reads never need the log, because it can end before them
 	}
 	for _, c := range r.Exec {
 		c.log()

@@ -17,7 +17,9 @@ func appendLogged(b []byte, reqs []*Request, inside bool) []byte {
 			continue
 		}
 		e := entry.Request{RESP3: r.Proto == wire.RESP3, Woken: r.Woken, Internal: r.Kind == Internal, Slots: r.SlotsVersion, DB: r.DB, Args: r.Args, Note: r.Note}
-		if !inside {
+		if inside {
+			e.Stops = r.Step.Has(Stops)
+		} else {
 			e.Forwarded = r.Forwarded
 		}
 		if r.Exec == nil {
@@ -76,6 +78,9 @@ func decodeRequest(reqs []*Request, from *entry.Batch) ([]*Request, error) {
 	if e.Internal {
 		r.Kind = Internal
 	}
+	if e.Stops {
+		r.Step = Stops
+	}
 	if e.Transaction == nil {
 		return reqs, nil
 	}
@@ -86,7 +91,7 @@ func decodeRequest(reqs []*Request, from *entry.Batch) ([]*Request, error) {
 			return reqs, err
 		}
 		c := r.Exec[len(r.Exec)-1]
-		c.InExec, c.Forwarded = true, r.Forwarded
+		c.InExec, c.Forwarded = !c.Step.Has(Stops), r.Forwarded
 	}
 	return reqs, nil
 }

@@ -133,11 +133,15 @@ func (s *state) rejects(r *Request, timeMs int64) []byte {
 	return nil
 }
 
-// noteTransactions sets the notes of the transactions among reqs. It needs no lock.
-func (s *state) noteTransactions(reqs []*Request) {
+// prepareTransactions adds to the transactions among reqs what all replicas must know of their reads.
+// It needs no lock.
+func (s *state) prepareTransactions(reqs []*Request) {
 	for _, r := range reqs {
 		if len(r.Exec) == 0 {
 			continue
+		}
+		if r.Sequence && r.Kind == Change {
+			r.logStops()
 		}
 		if m, ok := s.machine.(Admitting); ok {
 			r.Note = m.TransactionNote(r.Exec, s.level.applied.Load())
@@ -199,7 +203,15 @@ func (s *state) readyLocked() (keys []blocking.Signal, all bool) {
 }
 
 // quiet reports whether a request that is to be logged would change nothing if it ran now. The caller holds the lock.
-func (s *state) quiet(r *Request, now int64) bool { return s.keyed != nil && s.keyed.Quiet(r, now) }
+func (s *state) quiet(r *Request, now int64) bool {
+	switch {
+	case s.keyed == nil:
+		return false
+	case r.Sequence:
+		return s.stopsAtOnce(r, now)
+	}
+	return s.keyed.Quiet(r, now)
+}
 
 // prefetch passes the next few requests to the state machine for prefetching. The caller holds the lock.
 func (s *state) prefetch(reqs []*Request) {
@@ -210,15 +222,22 @@ func (s *state) prefetch(reqs []*Request) {
 
 // wakes appends the wakeups that a request may cause. The caller must not hold the lock.
 func (s *state) wakes(r *Request, to []blocking.Wake) []blocking.Wake {
+	if r.Exec != nil || s.keyed == nil {
+		return s.wakesOfAll(r.Exec, to)
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.keyed.Wakes(r, to)
+}
+
+// wakesOfAll is wakes for the commands of a transaction.
+func (s *state) wakesOfAll(commands []*Request, to []blocking.Wake) []blocking.Wake {
 	if s.keyed == nil {
 		return to
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if r.Exec == nil {
-		return s.keyed.Wakes(r, to)
-	}
-	for _, c := range r.Exec {
+	for _, c := range commands {
 		to = s.keyed.Wakes(c, to)
 	}
 	for i := range to {

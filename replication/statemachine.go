@@ -7,7 +7,7 @@ import "github.com/millrace-io/millrace/internal/state/blocking"
 // request's Caused, to nil if there are no notifications. A state machine may also implement the optional interfaces below.
 type StateMachine interface {
 	// Apply runs a logged request and appends its reply to out. ordinal is the request's position in its entry. If the request must
-	// block, Apply returns what it waits for.
+	// block, Apply returns what it waits for. For a read that Stops, only that result counts, and no reply is needed.
 	Apply(r *Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait)
 	// Changed reports whether the request being applied has changed anything yet. After a panic this decides
 	// whether the state can still be trusted.
@@ -40,6 +40,9 @@ type Keyed interface {
 	Quiet(r *Request, timeMs int64) bool
 	// Wakes appends the wakeups that a request may cause once it is logged, so that waiters can be served in the same log entry.
 	Wakes(r *Request, to []blocking.Wake) []blocking.Wake
+	// Observes reports whether it matters to a request if the waiters of the keys are served before it
+	// or after it. It must not use the state.
+	Observes(r *Request, keys []blocking.Key) bool
 	// Has returns how many elements are available to pop at a key.
 	Has(k blocking.Key) blocking.Wake
 }

@@ -92,16 +92,30 @@ func (c *conn) read() {
 		s.ended, s.hungUp = true, true
 		c.setMask(c.mask &^ readEvents)
 	default:
-		s.parser.wrote(n)
-		s.received += n
-		c.loop.received += n
-		c.loop.stats.NetIn.Add(uint64(n))
-		c.loop.stats.Reads.Add(1)
+		c.received(n)
 	}
 	s.run()
 	if s.base.commands == 0 {
 		s.collect() // the next connection reuses the slots while they are in the CPU cache
 	}
+}
+
+// received passes n bytes from the socket to the parser.
+func (c *conn) received(n int) {
+	c.session.parser.wrote(n)
+	c.session.received += n
+	c.loop.received += n
+	c.loop.stats.NetIn.Add(uint64(n))
+	c.loop.stats.Reads.Add(1)
+}
+
+// readMore implements owner. It leaves the end of the input to read, for which the socket reports it again.
+func (c *conn) readMore() bool {
+	n, _ := c.socket.read(c.session.parser.space())
+	if n > 0 {
+		c.received(n)
+	}
+	return n > 0
 }
 
 // service does the session's pending work, sends its output, and closes the connection when it is finished.

@@ -238,6 +238,22 @@ func (c *redconConn) feed() {
 		s.ended = true
 		return
 	}
+	c.feedLocked()
+}
+
+// readMore implements owner.
+func (c *redconConn) readMore() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	more := len(c.ahead) > 0
+	if more {
+		c.feedLocked()
+	}
+	return more
+}
+
+func (c *redconConn) feedLocked() {
+	s := c.session
 	n := copy(s.parser.space(), c.ahead)
 	c.ahead = c.ahead[:copy(c.ahead, c.ahead[n:])]
 	c.space.Signal()

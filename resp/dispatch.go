@@ -11,12 +11,20 @@ import (
 
 // dispatch runs a parsed request. It performs the checks in the same order as Redis, then executes the command according to its class.
 func (s *Session) dispatch(sl *slot) {
+	if s.ahead.collects {
+		s.collectAhead(sl)
+		return
+	}
 	cmd, err := s.server.table.Find(sl.args)
 	if cmd == nil || cmd.Class != commands.Read {
 		s.runReads()
 	}
 	if cmd != nil && s.pausedFor(cmd) && s.check(cmd, sl) == nil {
 		s.postpone(sl, cmd)
+		return
+	}
+	if cmd != nil && cmd.MayHoldConnection() && s.beginsSequence(cmd, sl) {
+		s.beginLookahead(cmd, sl)
 		return
 	}
 	s.fresh.bytes += sl.size
@@ -48,14 +56,13 @@ func (s *Session) dispatch(sl *slot) {
 		s.enqueueInMulti(sl)
 		return
 	}
-	sl.stats.Calls.Add(1)
-	s.logOperator(cmd, sl.args)
+	s.countCall(sl)
 	switch {
 	case cmd.Class == commands.Transact:
 		s.exec(sl)
 	case cmd.Has(commands.Watches) && s.tx != nil:
 		s.fresh.answer(sl, s.errorReply(s.pool.scratch[:0], commands.ErrWatchInMulti))
-	case cmd.Class == commands.Log || cmd.Class == commands.Read:
+	case cmd.NeedsPartition():
 		s.feedMonitors(sl)
 		if err := s.checkArguments(cmd, sl.args); err != nil {
 			sl.stats.Failed.Add(1)
@@ -66,6 +73,18 @@ func (s *Session) dispatch(sl *slot) {
 	default:
 		s.serveInOrder(sl)
 	}
+}
+
+// countCall records that a command runs.
+func (s *Session) countCall(sl *slot) {
+	sl.stats.Calls.Add(1)
+	s.logOperator(sl.command, sl.args)
+}
+
+// countError records that a command has failed with the given reply.
+func (s *Session) countError(sl *slot, reply []byte) {
+	sl.stats.Failed.Add(1)
+	s.server.errors.count(reply)
 }
 
 // checkArguments validates the arguments without reading any keys, so that an invalid command never reaches the partition. As in

@@ -283,8 +283,7 @@ func (q *queued) Fill(_ replication.Outcome, reply []byte) {
 	s := q.session
 	reply = q.filter.Apply(reply)
 	if len(reply) > 0 && reply[0] == '-' {
-		q.stats.Failed.Add(1)
-		s.server.errors.count(reply)
+		s.countError(&q.slot, reply)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -285,7 +285,12 @@ func answer(name string, q *replication.Request) []byte {
 	return []byte("+OK\r\n")
 }
 
-func (r *fakeRouter) Route(*replication.Request) error { return nil }
+func (r *fakeRouter) Route(q *replication.Request) error {
+	if q.Sequence {
+		return errSyntax{} // the session then submits each command by itself
+	}
+	return nil
+}
 
 func (r *fakeRouter) ReadNow(reqs []*replication.Request) (int, bool) {
 	r.mu.Lock()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/clients/pubsub"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -98,6 +99,8 @@ type Options struct {
 	Allows func(level uint32, what string) error
 	// HasLevel is like Allows, but never raises the level. It must be set if Allows is.
 	HasLevel func(level uint32, what string) error
+	// Level returns the feature level of the log. If it is nil, the log has the newest level.
+	Level func() uint32
 }
 
 // Requester is the client that sent a request.
@@ -107,6 +110,9 @@ type Requester interface {
 }
 
 func (o Options) withDefaults() Options {
+	if o.Level == nil {
+		o.Level = func() uint32 { return feature.Newest }
+	}
 	if o.Listener == "" {
 		o.Listener = ListenerAuto
 	}

@@ -23,14 +23,21 @@ func (s *Session) run() {
 }
 
 // nextRequest returns the next request of a pass, which the caller must dispatch, or nil if the
-// pass is over. A request that a pause has postponed is dispatched first.
+// pass is over. A request that a pause has postponed is dispatched first, and then those that were parsed ahead.
 func (s *Session) nextRequest() *slot {
 	for s.mayRun() {
 		if sl := s.takePostponed(); sl != nil {
 			s.dispatch(sl)
 			continue
 		}
+		if !s.ahead.isEmpty() && s.advanceAhead() {
+			continue
+		}
 		ok, err := s.parser.next()
+		if !ok && s.ahead.collects {
+			s.endOfInput(err)
+			continue
+		}
 		if err != nil {
 			s.rejectInput(err)
 			return nil
@@ -99,7 +106,7 @@ func (s *Session) reserve(sl *slot) {
 
 // enqueue moves the slots of the newly parsed requests into the reply queue.
 func (s *Session) enqueue() {
-	if s.fresh.count == 0 {
+	if s.fresh.slots.head == nil {
 		return
 	}
 	s.mu.Lock()

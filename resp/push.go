@@ -157,6 +157,8 @@ func slotOf(to replication.Replier) *slot {
 		return to
 	case *execution:
 		return to.slot
+	case member:
+		return to.slot
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ type replyQueue struct {
 	recentSize    int      // size of the largest recent reply; decays by an eighth with each reply
 
 	// Every unsent byte is in exactly one of these five.
-	gathered int    // reply bytes of the running transaction
+	gathered int    // reply bytes of the running transaction or sequence
 	kept     int    // bytes that wait in slots for earlier replies
 	held     []byte // messages to send after the reply of the running command
 	out      output // bytes that are ready to be sent
@@ -68,7 +68,7 @@ func (q *replyQueue) fill(sl *slot, reply []byte) {
 	sl.state = slotFilled
 	q.unfilled--
 	q.unfilledBytes -= sl.size
-	q.recentSize = max(len(reply), q.recentSize-q.recentSize/8)
+	q.noteSize(len(reply))
 	switch {
 	case sl.silent || q.discards():
 	case !q.fits(len(reply)):
@@ -85,6 +85,9 @@ func (q *replyQueue) fill(sl *slot, reply []byte) {
 	}
 	q.popAnswered()
 }
+
+// noteSize records the size of a reply.
+func (q *replyQueue) noteSize(n int) { q.recentSize = max(n, q.recentSize-q.recentSize/8) }
 
 // popAnswered dequeues the answered requests at the head of the reply queue, and moves their replies to the output buffer.
 func (q *replyQueue) popAnswered() {

@@ -27,20 +27,8 @@ func (s *Session) route(sl *slot) {
 		s.refuseRoute(sl, err)
 		return
 	}
-	r := &sl.req // already zero; a literal would be built in a temporary and copied
-	r.Op, r.Args, r.Keys, r.DB, r.Proto, r.To = cmd, args, &sl.keys, s.info.db, s.info.proto, sl
-	if cmd.Scripts {
-		r.Note = s.scriptNote()
-	} else if cmd.Has(commands.UsesFieldsets) {
-		r.Note = s.fieldsets.Note(sl.args)
-	}
-	if cmd.Class == commands.Read {
-		r.Kind = replication.Read // before Route, which may split the request
-		r.LedOnly = s.server.options.ScanLedOnly && s.followsRedirects()
-		if s.info.readOnly {
-			r.Kind = replication.ReadHere
-		}
-	}
+	r := s.buildRequest(sl, args)
+	r.Followed = cmd.SpansPartitions() && s.hasMoreInput()
 	if s.tracker != nil {
 		sl.tracker = s.tracker
 		r.Client, r.Tracks = sl, s.track.tracks(cmd, s.track.caching)
@@ -70,6 +58,26 @@ func (s *Session) route(sl *slot) {
 		return
 	}
 	s.submit(sl, cmd.Scripts)
+}
+
+// buildRequest sets up the request of a slot, which must be zero: a literal would be built in a
+// temporary and copied.
+func (s *Session) buildRequest(sl *slot, args [][]byte) *replication.Request {
+	cmd, r := sl.command, &sl.req
+	r.Op, r.Args, r.Keys, r.DB, r.Proto, r.To = cmd, args, &sl.keys, s.info.db, s.info.proto, sl
+	if cmd.Scripts {
+		r.Note = s.scriptNote()
+	} else if cmd.Has(commands.UsesFieldsets) {
+		r.Note = s.fieldsets.Note(sl.args)
+	}
+	if cmd.Class == commands.Read {
+		r.Kind = replication.Read // before Route, which may split the request
+		r.LedOnly = s.server.options.ScanLedOnly && s.followsRedirects()
+		if s.info.readOnly {
+			r.Kind = replication.ReadHere
+		}
+	}
+	return r
 }
 
 // prepared returns the arguments with which a client's command is routed and logged.
@@ -102,7 +110,7 @@ func (sl *slot) followsLoads() bool {
 		return true
 	}
 	r.Pipeline = s.id
-	return r.Plan == nil && r.Exec == nil && len(sl.keys.Of(sl.command, r.Args)) == 1
+	return r.Plan == nil && (r.Sequence || r.Exec == nil && len(sl.keys.Of(sl.command, r.Args)) == 1)
 }
 
 // scriptNote encodes what this client's scripts may currently do, given its user's permissions and whether the node is out of memory.

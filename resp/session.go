@@ -21,6 +21,8 @@ type owner interface {
 	// submit submits requests to the router, at the latest when the log entry in flight has been applied. The caller may reuse the
 	// slice after submit returns.
 	submit(reqs []*replication.Request)
+	// readMore passes the input that has arrived to the parser, and reports whether there was any. It never blocks.
+	readMore() bool
 }
 
 // Session is one connection. It runs requests in order and queues their replies. It implements commands.Session. The fields above mu
@@ -42,6 +44,7 @@ type Session struct {
 	library   compat.Client
 
 	parser parser
+	ahead  lookahead
 	// received counts the bytes read since the last pass began. now is the current time, cached by the session's goroutine.
 	received int
 	now      time.Time

@@ -17,6 +17,8 @@ const (
 	slotParked                    // runs when it reaches the head of the queue
 	slotHeld                      // its request is submitted when it reaches the head of the queue
 	slotReturned                  // its request is retried when it reaches the head of the queue; reply holds the reason
+	slotPlanned                   // is part of a sequence, and not in the queue yet
+	slotRan                       // like slotPlanned, and reply holds its result
 	slotFilled
 )
 
@@ -52,6 +54,8 @@ type slot struct {
 	begun bool
 	// dismissed is set once the server has cancelled the wait; see dismiss.go.
 	dismissed bool
+	// alone is set if the request must not begin a sequence.
+	alone bool
 }
 
 // Fill implements replication.Replier. Any goroutine may call it. Only the first call has an effect.
@@ -74,8 +78,7 @@ func (sl *slot) Fill(o replication.Outcome, reply []byte) {
 			s.unlockAndNotify()
 			return
 		}
-		sl.stats.Failed.Add(1)
-		s.server.errors.count(reply)
+		s.countError(sl, reply)
 	}
 	s.replies.fill(sl, reply)
 	s.unlockAndNotify()
@@ -164,6 +167,12 @@ type freshSlots struct {
 func (f *freshSlots) add(sl *slot) {
 	f.slots.push(sl)
 	f.count++
+	f.waiting++
+}
+
+// addHidden adds a slot that is no command of the client.
+func (f *freshSlots) addHidden(sl *slot) {
+	f.slots.push(sl)
 	f.waiting++
 }
 

@@ -27,7 +27,7 @@ func (tx *transaction) needsMemory(cmd *commands.Command, args [][]byte) bool {
 
 // add queues a command. fieldsets are the connection's, which add does not change.
 func (tx *transaction) add(q *queued, fieldsets *commands.Fieldsets) {
-	q.own = q.command.Class != commands.Log && q.command.Class != commands.Read
+	q.own = !q.command.NeedsPartition()
 	if q.command.Has(commands.UsesFieldsets) {
 		if tx.fieldsets == nil {
 			tx.fieldsets = fieldsets.Clone()
@@ -58,18 +58,34 @@ func (tx *transaction) hashSlot(readOnly bool) (slot uint16, keyed, replica bool
 	if tx == nil {
 		return 0, false, false, nil
 	}
+	var common slotOfKeys
 	replica = true
 	for _, q := range tx.queue {
-		at, found, err := commands.SlotOf(q.args, q.keys.Of(q.command, q.args))
-		switch {
-		case err != nil || found && keyed && at != slot:
-			return 0, false, false, redirection{commands.ErrCrossSlot}
-		case found:
-			slot, keyed = at, true
-			replica = replica && replicaServes(q.command, readOnly)
+		found, err := common.add(&q.slot)
+		if err != nil {
+			return 0, false, false, err
 		}
+		replica = replica && (!found || replicaServes(q.command, readOnly))
 	}
-	return slot, keyed, replica, nil
+	return common.slot, common.known, replica, nil
+}
+
+// slotOfKeys is the hash slot that all keys of a transaction must have if its client is redirected.
+type slotOfKeys struct {
+	slot  uint16
+	known bool
+}
+
+// add checks the keys of a command, and reports whether it has any.
+func (k *slotOfKeys) add(sl *slot) (found bool, err error) {
+	at, found, err := commands.SlotOf(sl.args, sl.keys.Of(sl.command, sl.args))
+	if err != nil || found && k.known && at != k.slot {
+		return false, redirection{commands.ErrCrossSlot}
+	}
+	if found {
+		k.slot, k.known = at, true
+	}
+	return found, nil
 }
 
 // watchSet holds the versions of the watched keys. It changes under the session's lock. No command

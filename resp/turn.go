@@ -38,6 +38,9 @@ func (s *Session) advanceQueue() (served int) {
 	if s.wait != nil && s.wait.blocking && s.wait.mustDismiss() {
 		s.wait.dismiss()
 	}
+	if s.end != open {
+		s.discardAhead()
+	}
 	return served
 }
 
@@ -53,7 +56,7 @@ func (s *Session) collect() (parked *slot) {
 	if s.deferred != nil && s.deferred.state == slotFilled {
 		s.deferred = nil
 	}
-	s.info.buffered = s.parser.buffered()
+	s.info.buffered = s.parser.buffered() + s.ahead.bytes
 	s.info.postponed = s.postponed != nil
 	s.info.blocked = s.wait != nil && s.wait.blocking || s.info.postponed
 	if s.replies.aborted {
@@ -107,6 +110,10 @@ func (s *Session) serveParked(sl *slot) bool {
 // serveLocally runs a parked command that needs no partition.
 func (sl *slot) serveLocally() {
 	s := sl.session
+	if q, is := sl.req.To.(*sequence); is {
+		q.answer()
+		return
+	}
 	if sl.execution != nil {
 		s.serveExec(sl.execution)
 		return

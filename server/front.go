@@ -26,6 +26,10 @@ func (n *Node) frontOptions(c *config.Config) resp.Options {
 		},
 		Redirect: c.Redirects(), ScanLedOnly: c.RedirectScan == config.ScanNode, Published: published, Listen: n.outside.Listen,
 		Allows: n.partitions.Allows, HasLevel: n.partitions.HasLevel, Unread: &n.memory.unread,
+		Level: func() uint32 {
+			lowest, _ := n.partitions.Levels()
+			return lowest
+		},
 		CrossSlot: func(q *replication.Request) { recordCrossSlot(n, q) },
 	}
 }

@@ -58,7 +58,7 @@ var aclUsers = Command{
 	Since:   "6.0.0", Group: "server", Complexity: "O(N). Where N is the number of configured users.",
 	Arity: 2, Flags: Admin | NoScript | Loading | Stale, Categories: CatAdmin | CatSlow | CatDangerous,
 
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		users := c.Node.Users().All()
 		c.Out = wire.AppendArray(c.Out, len(users))
@@ -76,7 +76,7 @@ var aclList = Command{
 	Since:   "6.0.0", Group: "server", Complexity: "O(N). Where N is the number of configured users.",
 	Arity: 2, Flags: Admin | NoScript | Loading | Stale, Categories: CatAdmin | CatSlow | CatDangerous,
 
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		users := c.Node.Users().All()
 		c.Out = wire.AppendArray(c.Out, len(users))

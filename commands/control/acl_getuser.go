@@ -17,7 +17,7 @@ var aclGetUser = Command{
 	History:   [][2]string{{"6.2.0", "Added Pub/Sub channel patterns."}, {"7.0.0", "Added selectors and changed the format of key and channel patterns from a list to their rule representation."}},
 	Arity:     3, Flags: Admin | NoScript | Loading | Stale, Categories: CatAdmin | CatSlow | CatDangerous,
 
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		user := c.Node.Users().Named(string(c.Args[2]))
 		if user == nil {

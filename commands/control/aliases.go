@@ -51,4 +51,5 @@ const (
 	ChangesDelivery = commands.ChangesDelivery
 	NotPaused       = commands.NotPaused
 	SetsCaching     = commands.SetsCaching
+	Stateless       = commands.Stateless
 )

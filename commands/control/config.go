@@ -38,7 +38,7 @@ var configGet = Command{
 		{Name: "parameter", Type: "string"},
 	}}},
 	Arity: -3, Flags: configFlags, Categories: CatAdmin | CatSlow | CatDangerous,
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		var found [][2]string
 		seen := make(map[string]bool)

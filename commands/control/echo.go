@@ -10,7 +10,7 @@ var echo = Command{
 	Since:   "1.0.0", Group: "connection", Complexity: "O(1)",
 	Arguments: []Argument{{Name: "message", Type: "string"}},
 	Arity:     2, Flags: Loading | Stale | Fast, Categories: CatFast | CatConnection,
-	Class: Own,
+	Class: Own, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		c.Out = wire.AppendBulk(c.Out, c.Args[1])
 		return nil

@@ -15,7 +15,7 @@ var ping = Command{
 	Arguments: []Argument{{Name: "message", Type: "string", Optional: true}},
 	Arity:     -1, Flags: Fast, Categories: CatFast | CatConnection,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Class: Own, Traits: InSubscribed,
+	Class: Own, Traits: InSubscribed | Stateless,
 	Serve: func(c *ServeCall) error {
 		if c.Session.Proto() == wire.RESP2 && c.Session.Subscribed() && len(c.Args) <= 2 {
 			c.Out = appendPongFrame(c.Out, c.Args[1:])

@@ -38,7 +38,7 @@ var pubSubChannels = Command{
 	Complexity: "O(N log N) where N is the number of active channels, and assuming constant time pattern matching (relatively short channels and patterns)",
 	Arguments:  []Argument{{Name: "pattern", Type: "pattern", Optional: true}},
 	Arity:      -2, Flags: pubSubFlags, Categories: CatPubSub | CatSlow,
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: serveChannels(pubsub.Channel),
 }
 
@@ -50,7 +50,7 @@ var pubSubShardChannels = Command{
 	Complexity: "O(N log N) where N is the number of active shard channels, and assuming constant time pattern matching (relatively short shard channels).",
 	Arguments:  []Argument{{Name: "pattern", Type: "pattern", Optional: true}},
 	Arity:      -2, Flags: pubSubFlags, Categories: CatPubSub | CatSlow,
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: serveChannels(pubsub.Shard),
 }
 
@@ -62,7 +62,7 @@ var pubSubNumSub = Command{
 	Since:   "2.8.0", Group: "pubsub", Complexity: "O(N) for the NUMSUB subcommand, where N is the number of requested channels",
 	Arguments: []Argument{{Name: "channel", Type: "string", Optional: true, Multiple: true}},
 	Arity:     -2, Flags: pubSubFlags, Categories: CatPubSub | CatSlow,
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: serveNumSub(pubsub.Channel),
 }
 
@@ -73,7 +73,7 @@ var pubSubShardNumSub = Command{
 	Since:   "7.0.0", Group: "pubsub", Complexity: "O(N) for the SHARDNUMSUB subcommand, where N is the number of requested shard channels",
 	Arguments: []Argument{{Name: "shardchannel", Type: "string", Optional: true, Multiple: true}},
 	Arity:     -2, Flags: pubSubFlags, Categories: CatPubSub | CatSlow,
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: serveNumSub(pubsub.Shard),
 }
 
@@ -83,7 +83,7 @@ var pubSubNumPat = Command{
 	Summary: "Returns a count of unique pattern subscriptions.",
 	Since:   "2.8.0", Group: "pubsub", Complexity: "O(1)",
 	Arity: 2, Flags: pubSubFlags, Categories: CatPubSub | CatSlow,
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		c.Out = wire.AppendInt(c.Out, int64(len(c.Node.PubSub().AllNames(pubsub.Pattern, []byte("*")))))
 		return nil

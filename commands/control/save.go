@@ -105,7 +105,7 @@ var lastSave = Command{
 	Tips: []string{"nondeterministic_output"},
 
 	// Before the first snapshot, LASTSAVE returns the time at which the node started.
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		c.Out = wire.AppendInt(c.Out, c.Node.Stats(stats.OfSnapshots).Snapshots.Last.Unix())
 		return nil

@@ -25,7 +25,7 @@ var waitReplicas = Command{
 	Differences: "Never blocks, because writes are committed before they are acknowledged. Returns how many other nodes are guaranteed to have " +
 		"every acknowledged write: half of a partition's voters, rounded down (the minimum over all partitions). That is 1 with several " +
 		"partitions of 3 replicas each, 2 with one partition on five nodes, and 0 on a standalone node.",
-	Class: Barrier,
+	Class: Barrier, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		if _, err := commands.ParseInteger(c.Args[1]); err != nil {
 			return err

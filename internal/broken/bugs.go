@@ -20,6 +20,10 @@ const (
 	OldTermReused         = "old-term-reused"
 	UnstoredConfiguration = "unstored-configuration"
 	ForwardedRunsTwice    = "forwarded-runs-twice"
+	RunsPastBlocked       = "runs-past-blocked"
+
+	// resp
+	SequenceRunsTwice = "sequence-runs-twice"
 
 	// groups
 	SkipsOneMore       = "skips-one-more"

@@ -19,6 +19,9 @@
 // routed (omitted if 0), 64 forwarded by a node without a replica. A batch of kind 'A' depends on another partition. An entry with
 // time 0 has no batches. The log checksums each entry, so this format has no checksum.
 //
+// From feature level 7 on, a command in a transaction can have the flag 128. It runs as outside a transaction. If it would block,
+// the transaction ends before it.
+//
 // Format 3 is used once the partition's clock has been stepped, which needs feature level 6. So does the note of a transaction.
 //
 // Format 1 was written by standalone nodes before clustering existed, and can still be read (old.go). It has the proposer after the

@@ -10,6 +10,7 @@ type Request struct {
 	RESP3     bool   // the client uses RESP3 rather than RESP2
 	Woken     bool   // the request was blocked on a key, and is being retried
 	Internal  bool   // a command that the node issued itself
+	Stops     bool   // in a transaction: if the command would block, the later ones do not run
 	Slots     uint64 // version of the partition's slot assignment that was used to route the request
 	DB        int
 	Args      [][]byte
@@ -57,6 +58,7 @@ const (
 	flagNote      // Request.Note follows the arguments; from feature level 2 on
 	flagSlots     // the slot assignment version follows the flags; from feature level 3 on
 	flagForwarded // a Forwarded follows the slot assignment version; from feature level 3 on
+	flagStops     // from feature level 7 on
 )
 
 func (r *Request) flags() (flags byte) {
@@ -80,6 +82,9 @@ func (r *Request) flags() (flags byte) {
 	}
 	if r.Forwarded != nil {
 		flags |= flagForwarded
+	}
+	if r.Stops {
+		flags |= flagStops
 	}
 	return flags
 }
@@ -154,6 +159,7 @@ func (r *Request) read(from *fields) error {
 	flags := (*from)[0]
 	*from = (*from)[1:]
 	r.RESP3, r.Woken, r.Internal = flags&flagRESP3 != 0, flags&flagWoken != 0, flags&flagInternal != 0
+	r.Stops = flags&flagStops != 0
 	r.Slots, r.Forwarded, r.DB, r.Args, r.Note, r.Transaction = 0, nil, 0, r.Args[:0], nil, nil
 	if flags&(flagSlots|flagForwarded) != 0 {
 		if err := r.readRouting(from, flags); err != nil {

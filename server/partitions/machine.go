@@ -81,7 +81,8 @@ func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte)
 		s.watch(r, &q, true)
 	}
 	out, wait := s.Commands.Apply(q, ordinal, out)
-	if r.To != nil { // there is no Replier during log replay
+	runsAgain := q.Stops && (wait != nil || q.Command.Class == commands.Read)
+	if r.To != nil && !runsAgain { // there is no Replier during log replay
 		s.ran(r, s.laps.Lap())
 	}
 	s.invalidate(r)

@@ -36,6 +36,10 @@ func (b *bins) add(q *replication.Request) {
 
 // addAnew reroutes and adds a request whose route was replaced.
 func (b *bins) addAnew(q *replication.Request) {
+	if again := b.router.routeToSuccessor(q); again != nil {
+		b.add(again)
+		return
+	}
 	if isPinned(q) {
 		b.after = append(b.after, func() { q.To.Fill(replication.Elsewhere, nil) })
 		return

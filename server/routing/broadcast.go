@@ -3,6 +3,7 @@ package routing
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/replication"
@@ -14,7 +15,8 @@ const PauseDuration = 2 * time.Second
 // broadcasts tracks writes that run in all partitions, such as FLUSHALL. Slots that migrate during such a write would be changed twice
 // or not at all, so broadcasts and migration batches exclude each other.
 type broadcasts struct {
-	router *slotRouter
+	router  *slotRouter
+	reading atomic.Int64 // the running reads that cannot be repeated, which exclude migration batches too
 
 	mu      sync.Mutex // guards the fields below
 	running int
@@ -43,6 +45,12 @@ func (b *broadcasts) end() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.running--
+}
+
+func (b *broadcasts) mayRun() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.mayRunLocked()
 }
 
 func (b *broadcasts) mayRunLocked() bool {
@@ -122,7 +130,7 @@ func (r *slotRouter) PauseBroadcasts(ctx context.Context, source replication.Par
 		if !promised && len(w.parked) == 0 && r.table.Load().hasVersion(source, version) {
 			promised, w.source, w.version, w.until = true, source, version, time.Now().Add(PauseDuration)
 		}
-		return promised && w.running == 0
+		return promised && w.running == 0 && w.reading.Load() == 0
 	})
 }
 

@@ -30,6 +30,9 @@ type everywhere struct {
 	r      *replication.Request
 	of     *commands.Spread
 	parked time.Time // when it was queued to wait for a slot migration; see broadcasts
+	// once is set for a read that later commands of its connection do not wait for. It is never
+	// repeated, because it would then see their effects.
+	once bool
 
 	now    *round
 	ran    []commands.SpreadPart // the replies so far
@@ -43,6 +46,9 @@ func (e *everywhere) changes() bool { return e.r.Kind == replication.Change }
 // addTo implements way.
 func (e *everywhere) addTo(b *bins) {
 	b.ordered = b.ordered || e.router.Routes == nil && e.changes()
+	if e.once {
+		e.router.broadcasts.reading.Add(1)
+	}
 	if !e.changes() || e.router.broadcasts.begin(e) {
 		e.firstRound().addTo(b)
 	}
@@ -123,7 +129,7 @@ func (r *slotRouter) scanned(q *replication.Request, routes []*route) []*route {
 
 func (e *everywhere) roundIn(routes []*route) *round {
 	e.now = newRound(e.router, e.r.To, e.answered)
-	e.now.whole = true
+	e.now.whole, e.now.once = true, e.once
 	for _, p := range routes {
 		e.now.add(*e.r, p, nil)
 	}
@@ -143,6 +149,8 @@ func (e *everywhere) answered() {
 	switch routes, exactly := e.router.table.Load().having(left); {
 	case len(left) == 0:
 		e.fill(replication.Ran, e.of.Merge(e.r.Args, e.r.Proto, e.ran))
+	case e.once:
+		e.fill(replication.NotRun, replication.ReplyInterrupted())
 	case exactly && (e.changes() || !e.r.LedOnly): // another node may lead the new owner
 		e.roundIn(routes).submit()
 	case !e.changes():
@@ -164,6 +172,9 @@ func (e *everywhere) fill(o replication.Outcome, reply []byte) {
 func (e *everywhere) reply(o replication.Outcome, reply []byte) {
 	if e.changes() {
 		e.router.broadcasts.end()
+	}
+	if e.once {
+		e.router.broadcasts.reading.Add(-1)
 	}
 	e.r.To.Fill(o, reply)
 }

@@ -55,12 +55,12 @@ func (r Relay) Waiting(args [][]byte, until time.Time) {
 }
 
 // Pinned is the replier of a request that must run in the one partition to which it is routed. If its slots move, the request ends with
-// the outcome Elsewhere.
+// the outcome Elsewhere. Every sequence is pinned.
 type Pinned interface{ IsPinned() bool }
 
 func isPinned(q *replication.Request) bool {
 	p, ok := q.To.(Pinned)
-	return ok && p.IsPinned()
+	return q.Sequence || ok && p.IsPinned()
 }
 
 // ClientOf unwraps any relays around a replier, and returns the client's own replier.

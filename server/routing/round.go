@@ -19,6 +19,7 @@ type round struct {
 	// whole determines what happens to a part whose slots have moved. If set, the part ends with the outcome Elsewhere, and the
 	// round's creator retries. Otherwise the part is rerouted like any request.
 	whole bool
+	once  bool          // see everywhere.once
 	parts []*spreadPart // never changed once they are submitted
 
 	// mu guards the fields below, and the parts' replies until done is called.

@@ -121,6 +121,9 @@ type singleRouter struct {
 
 // Route implements resp.Router.
 func (r *singleRouter) Route(q *replication.Request) error {
+	if q.Sequence {
+		return r.o.prefetchSequence(q)
+	}
 	r.o.prefetch(q)
 	return nil
 }

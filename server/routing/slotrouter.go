@@ -50,9 +50,12 @@ func newSlotRouter(o Options) *slotRouter {
 
 // Route implements resp.Router.
 func (r *slotRouter) Route(q *replication.Request) error {
+	if q.Sequence {
+		return r.routeSequence(q)
+	}
 	r.prefetch(q) // must precede routing, which copies q for each partition that it spans
 	if cmd, _ := q.Op.(*commands.Command); r.Routes != nil && cmd != nil && cmd.Spread != nil && needsTime(r.sharding().Of(q.DB), cmd, q) {
-		q.Holds = true // hold back the connection's later commands; set this now, because the connection reads the field before any rerouting
+		q.Holds = !r.readsAtOnce(q) // hold back the connection's later commands; set this now, because the connection reads the field before any rerouting
 	}
 	if r.movesTogether(q) {
 		q.Holds = true // hold back the connection's later commands, because q may have to wait for the slot migration
@@ -61,6 +64,11 @@ func (r *slotRouter) Route(q *replication.Request) error {
 		return err
 	}
 	r.CrossSlotUse.note(q)
+	return r.checkMemory(q)
+}
+
+// checkMemory rejects a routed request that needs memory in a partition that has none.
+func (r *slotRouter) checkMemory(q *replication.Request) error {
 	if r.Options.Full == nil {
 		return nil
 	}
@@ -98,6 +106,13 @@ func needsTime(mode keyspace.Mode, cmd *commands.Command, q *replication.Request
 	})
 }
 
+// readsAtOnce reports whether a read of all partitions can do without Holds, because no slot is
+// about to move. Migrations then wait for it: see broadcasts.
+func (r *slotRouter) readsAtOnce(q *replication.Request) bool {
+	return q.Followed && q.Kind != replication.Change && len(r.table.Load().routes) > 1 &&
+		(r.Moving == nil || len(r.Moving()) == 0) && r.broadcasts.mayRun()
+}
+
 func (r *slotRouter) route(t *table, q *replication.Request) error {
 	t.routes[0].assign(q)
 	if len(t.routes) == 1 {
@@ -120,7 +135,7 @@ func (r *slotRouter) route(t *table, q *replication.Request) error {
 	case cmd.ScansSlots():
 		return r.routeScan(t, q)
 	case cmd.Spread != nil:
-		q.RouteState = &everywhere{router: r, r: q, of: cmd.Spread}
+		q.RouteState = &everywhere{router: r, r: q, of: cmd.Spread, once: r.Routes != nil && q.Followed && !q.Holds}
 	}
 	return nil // it has no keys, so any partition can answer with its error
 }
@@ -141,6 +156,23 @@ func (r *slotRouter) routeAnew(q *replication.Request) (again *replication.Reque
 	}
 	q.RouteState = redirected{again}
 	return again, nil
+}
+
+// routeToSuccessor returns a copy of a part of a round that cannot be repeated, for the route that
+// has replaced its own. It returns nil for other requests, and if the partition's slots have changed.
+func (r *slotRouter) routeToSuccessor(q *replication.Request) *replication.Request {
+	part, is := q.To.(*spreadPart)
+	if !is || !part.round.once {
+		return nil
+	}
+	next := r.table.Load().find(part.at.ID)
+	if next == nil || next.Assignment != part.at.Assignment {
+		return nil
+	}
+	again := q.Again()
+	again.Keys = new(commands.Keys)
+	next.assign(again)
+	return again
 }
 
 // KeysOf returns the keys of the command in q.

@@ -36,7 +36,7 @@ func RequestOf(r *replication.Request) commands.Request {
 	r.Caused = nil
 	return commands.Request{
 		Command: cmd, Args: r.Args, DBIndex: r.DB, Proto: r.Proto, InExec: r.InExec, Woken: r.Woken, Note: r.Note, EffectsOut: &r.Caused,
-		DiscardReply: !r.Heard(),
+		DiscardReply: !r.Heard(), Stops: r.Step.Has(replication.Stops), Detaches: r.Step.Has(replication.Detaches),
 	}
 }
 
@@ -166,6 +166,11 @@ func (m Machine) Quiet(r *replication.Request, timeMs int64) bool {
 
 func (m Machine) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wake {
 	return m.Commands.Wakes(RequestOf(r), to)
+}
+
+func (m Machine) Observes(r *replication.Request, keys []blocking.Key) bool {
+	cmd, _ := r.Op.(*commands.Command)
+	return cmd.Observes(r.DB, r.Args, keys)
 }
 
 func (m Machine) Has(k blocking.Key) blocking.Wake { return m.Commands.Has(k) }

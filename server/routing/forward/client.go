@@ -140,6 +140,9 @@ func (cl *Client) Submit(reqs []*replication.Request) {
 		return
 	}
 	for _, r := range reqs {
+		if r.Sequence {
+			keepForwardable(r)
+		}
 		cl.last++
 		c := &call{r: r, number: cl.last, bytes: sizeOf(r), since: now}
 		cl.calls[c.number], cl.unsent, bytes = c, append(cl.unsent, c), bytes+c.bytes

@@ -160,6 +160,9 @@ func (cl *Client) fill(c *call, o replication.Outcome, inner [][]byte, reply []b
 	if parting {
 		return
 	}
+	if c.r.Sequence && o == replication.Ran {
+		c.r.Exec = c.r.Exec[:min(len(inner), len(c.r.Exec))]
+	}
 	for i := range min(len(inner), len(c.r.Exec)) {
 		c.r.Exec[i].To.Fill(o, inner[i])
 	}

@@ -98,6 +98,9 @@ const (
 	flagTurn // the request is also blocked in other partitions
 	flagGone
 	flagParts // the connection accepts a long reply in parts
+	flagSequence
+	flagBegins // replication.Begins
+	flagStops  // replication.Stops
 )
 
 // appendRequest encodes a request:
@@ -107,7 +110,10 @@ const (
 func appendRequest(b []byte, r *replication.Request) []byte {
 	_, parts := r.To.(replication.PartReplier)
 	flags := uint64(0)
-	for i, is := range [...]bool{r.Proto == wire.RESP3, r.Tracks, r.InExec, r.Note != nil, r.Exec != nil, r.Until != nil, r.Turn != nil, r.Abandoned(), parts} {
+	for i, is := range [...]bool{
+		r.Proto == wire.RESP3, r.Tracks, r.InExec, r.Note != nil, r.Exec != nil, r.Until != nil, r.Turn != nil, r.Abandoned(), parts,
+		r.Sequence, r.Step.Has(replication.Begins), r.Step.Has(replication.Stops),
+	} {
 		flags |= bit(is) << i
 	}
 	b = appendNumbers(b, flags, uint64(r.Kind), r.SlotsVersion)
@@ -152,7 +158,14 @@ func readRequest(d *decode.Reader, r *replication.Request, table *commands.Table
 	if flags&flagGone != 0 {
 		r.Abandon()
 	}
+	if flags&flagBegins != 0 {
+		r.Step |= replication.Begins
+	}
+	if flags&flagStops != 0 {
+		r.Step |= replication.Stops
+	}
 	if flags&flagExec != 0 {
+		r.Sequence = flags&flagSequence != 0
 		return flags, readExec(d, r, table)
 	}
 	r.DB, r.Args, r.Keys = int(d.Uvarint()), readList(d), new(commands.Keys)

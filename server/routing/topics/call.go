@@ -50,6 +50,9 @@ func (c *call) original() *replication.Request {
 	return &replication.Request{Op: c.cmd, Args: c.args, DB: c.q.DB, Exec: c.q.Exec, Keys: new(commands.Keys)}
 }
 
+// isEnclosed reports whether the command is part of a transaction or a sequence, and so has one round.
+func (c *call) isEnclosed() bool { return c.q.InExec || c.q.Step != 0 }
+
 // finish fills the client's reply.
 func (c *call) finish(reply merge.Value, err error) {
 	reply, err = c.conclude(reply, err, c.proto)
@@ -85,7 +88,7 @@ func (c *call) part(cmd *commands.Command, t *resolved, args [][]byte) *part {
 	p := &part{Relay: routing.Relay{To: c.q.To}, call: c}
 	q := &p.req
 	q.Op, q.Args, q.Keys, q.DB, q.Proto, q.To = cmd, args, &p.keys, c.q.DB, c.proto, p
-	q.InExec, q.Client, q.Tracks = c.q.InExec, c.q.Client, c.q.Tracks
+	q.InExec, q.Step, q.Client, q.Tracks = c.q.InExec, c.q.Step&^replication.Begins, c.q.Client, c.q.Tracks
 	if t != nil {
 		q.DB, q.Note = t.db, t.note
 	}

@@ -78,7 +78,7 @@ func (h *handler) plan(c *call) (*scatter, error) {
 	if h.triesSingle(c.router, c.q, c.topics, c.args) {
 		if shard, ok := h.single(c.topics[0], c.cmd, c.args); ok {
 			c.anyShard = shard == commands.AnyShard
-			if c.anyShard && !c.q.InExec {
+			if c.anyShard && !c.isEnclosed() {
 				shard = c.router.anyShard(c.topics[0], c.router.hasLeader)
 			}
 			p := c.onShard(max(shard, 0)) // planExec chooses for a transaction
@@ -96,7 +96,8 @@ func (h *handler) plan(c *call) (*scatter, error) {
 }
 
 func (h *handler) triesSingle(r *Router, q *replication.Request, topics []*resolved, args [][]byte) bool {
-	return h.single != nil && (h.prefersRun == nil || q.InExec || !h.prefersRun(r, topics[0], args))
+	inMulti := q.InExec && !q.Step.Has(replication.Single)
+	return h.single != nil && (h.prefersRun == nil || inMulti || !h.prefersRun(r, topics[0], args))
 }
 
 func shardOfEntry(t *resolved, cmd *commands.Command, args [][]byte) (int, bool) {

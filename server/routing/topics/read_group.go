@@ -59,7 +59,7 @@ func planGroupRead(c *call) (*scatter, error) {
 	at, whole := share{src, pieces[0]}, len(pieces) == 1
 	if !whole {
 		// A second round is possible only with BLOCK, which makes later commands of the connection wait.
-		if !r.Block || c.q.InExec || src.reader.fullReads.Load() < minFullReads || c.router.health.recentlySlow() {
+		if !r.Block || c.isEnclosed() || src.reader.fullReads.Load() < minFullReads || c.router.health.recentlySlow() {
 			return nil, nil
 		}
 		at.Piece = pieces[src.reader.pick(pieces, limit)]

@@ -95,7 +95,7 @@ func (rd *reader) record(p plan.Partition, d *merge.Delivery, limit int64, alone
 // read itself stops at COUNT, and so may reach only one.
 func (rd *reader) announcements(r *reading, t *resolved) (parts []*part) {
 	c, now := r.call, time.Now().UnixMilli()
-	if since := now - rd.announced.Load(); c.q.InExec || since >= 0 && since < rd.announceEvery.Load() {
+	if since := now - rd.announced.Load(); c.isEnclosed() || since >= 0 && since < rd.announceEvery.Load() {
 		return nil
 	}
 	rd.announced.Store(now)
