@@ -172,8 +172,8 @@ up to ten seconds stale.
 
 ## Command ordering
 
-Replies arrive in command order. PUBLISH and SPUBLISH run after all earlier commands on their connection have completed. So do commands
-that concern subscriptions, users, other clients or the node; these also block later commands.
+Replies arrive in command order. A [pipeline](../reference/pipelines.md) shares its disk syncs, except at WATCH and at most commands that concern
+subscriptions, users, other clients or the node. PUBLISH can run after later commands of its pipeline.
 
 ## Multiple partitions
 

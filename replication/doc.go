@@ -123,6 +123,11 @@
 //   - The request of a woken waiter is batched in its node's outbox like any other. Each batch is applied once, so
 //     a waiter is served at most once, however often the batch is sent.
 //
+// # Sequences
+//
+// A connection's pipeline can arrive as one request, which is logged as a transaction (sequence.go). A blocking command in it never
+// waits: the sequence ends before it on every replica, and the client's session submits it again by itself.
+//
 // # Reads
 //
 // With the setting reads at "lease", a leader that has confirmed its leadership skips further confirmation for half

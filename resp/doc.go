@@ -14,6 +14,9 @@
 // (Session.turn) recycles the session's completed requests and runs any passes that
 // have become possible.
 //
+// At a command that later ones must wait for, such as EXEC or BLPOP, a pass parses ahead
+// (lookahead.go) and submits the following commands as one request, a sequence.
+//
 // With redcon, the parser only validates a request. A guard then passes it to redcon's
 // reader, and redcon's handler dispatches the command that the reader returns. Requests
 // above 64 KiB bypass the reader. redcon drives the loop, so redconConn has its own
@@ -100,6 +103,10 @@
 //  15. A TLS handshake runs in its own goroutine. After the handshake, only the owner
 //     uses the tls.Conn. The tls.Conn may have buffered requests while its socket is
 //     empty, which socket.more reports.
+//
+//  16. A request in the lookahead has no effect, on the session, the statistics or the
+//     monitors, unless a sequence has run it. Only one sequence is in flight, and nothing
+//     later is dispatched meanwhile. The requests that it has run are always answered.
 //
 // The package knows commands only through the command table, and has no access to the
 // state: requests for a partition go to the Router. Imported by server, and by sentinel

@@ -102,6 +102,15 @@ func notedTransaction() []batch {
 	}}}
 }
 
+// stoppingTransaction has a command before which its transaction may end.
+func stoppingTransaction() []batch {
+	return []batch{{origin: entry.Origin{Node: 3, Boot: 2}, number: 5, reqs: []entry.Request{
+		{Transaction: &entry.Transaction{Commands: 2}},
+		{Args: args("BLPOP", "l", "0"), Stops: true},
+		{Args: args("DEL", "s")},
+	}}}
+}
+
 // routedBatches have slot assignment versions and a forwarded request.
 func routedBatches() []batch {
 	forwarded := &entry.Forwarded{Node: 4, Session: 1<<32 + 3, Number: 300, Heard: 17}
@@ -129,6 +138,7 @@ func TestFormat(t *testing.T) {
 	compareGolden(t, "testdata/entry-2-note.golden", notedBatches())
 	compareGolden(t, "testdata/entry-2-routed.golden", routedBatches())
 	compareGolden(t, "testdata/entry-2-transaction-note.golden", notedTransaction())
+	compareGolden(t, "testdata/entry-2-stops.golden", stoppingTransaction())
 }
 
 func compareGolden(t *testing.T, path string, batches []batch) {
@@ -226,7 +236,7 @@ func drawBatch(t *rapid.T) batch {
 func drawCommand(t *rapid.T) entry.Request {
 	r := entry.Request{
 		DB: rapid.IntRange(0, 1000).Draw(t, "db"), RESP3: rapid.Bool().Draw(t, "RESP3"),
-		Woken: rapid.Bool().Draw(t, "woken"), Internal: rapid.Bool().Draw(t, "internal"),
+		Woken: rapid.Bool().Draw(t, "woken"), Internal: rapid.Bool().Draw(t, "internal"), Stops: rapid.Bool().Draw(t, "stops"),
 	}
 	for range rapid.IntRange(1, 4).Draw(t, "argc") {
 		r.Args = append(r.Args, rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "arg"))
@@ -259,7 +269,7 @@ func compareEntry(t *rapid.T, b []byte, now int64, batches []batch) {
 			if err := got.Next(&g); err != nil {
 				t.Fatal(err)
 			}
-			if g.DB != r.DB || g.RESP3 != r.RESP3 || g.Woken != r.Woken || g.Internal != r.Internal || !bytes.Equal(g.Note, r.Note) ||
+			if g.DB != r.DB || g.RESP3 != r.RESP3 || g.Woken != r.Woken || g.Internal != r.Internal || g.Stops != r.Stops || !bytes.Equal(g.Note, r.Note) ||
 				(g.Transaction != nil) != (r.Transaction != nil) || commands(&g) != commands(&r) || !slices.EqualFunc(g.Args, r.Args, bytes.Equal) {
 				t.Fatalf("request %d: got %+v, want %+v", j, g, r)
 			}

@@ -12,6 +12,9 @@
 //
 // SCAN iterates over all partitions with one cursor, because keys are ordered by slot first.
 //
+// A sequence of pipelined commands ends before the first one for another partition (sequence.go). It is never rerouted: its session
+// submits the commands again, and so keeps their order across the new partitions.
+//
 // # Slot migration
 //
 // Each request carries the version of the partition's slots by which it was routed. A partition with a different version does not run

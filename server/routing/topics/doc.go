@@ -13,7 +13,8 @@
 //
 //   - For one shard, such as XADD: the client's own request goes there, with the shard's key.
 //   - In one round, such as XLEN: a scatter holds the requests, and the last reply triggers the merge.
-//   - In several rounds, such as XRANGE: a goroutine runs them, while later commands of the connection wait. Transactions cannot do this.
+//   - In several rounds, such as XRANGE: a goroutine runs them, while later commands of the connection wait. Transactions cannot do this,
+//     and a sequence of pipelined commands ends before such a command (exec.go).
 //
 // Reads, waits and floors address spans: all shards of one partition, in one request (spans.go).
 // Package plan chooses the partitions, and package merge combines their replies.

@@ -1,0 +1,292 @@
+package server
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/config"
+)
+
+func linesOf(unit string) []string { return strings.Split(unit, "; ") }
+
+// wantReplies sends the commands of a pipeline in one write, and compares their replies.
+func (cl *client) wantReplies(t *testing.T, pipeline, want string) {
+	t.Helper()
+	if got := fmt.Sprint(cl.exchange(t, linesOf(pipeline)...)); got != want {
+		t.Errorf("%s: got %s, want %s", pipeline, got, want)
+	}
+}
+
+// wantSharedRounds checks that a pipeline of 100 units takes few entries of the logs on a node.
+func wantSharedRounds(t *testing.T, c *client, on *process, unit string) {
+	t.Helper()
+	began := on.applied()
+	replies := c.exchange(t, slices.Repeat(linesOf(unit), pipelineUnits)...)
+	if err := firstError(replies); err != nil {
+		t.Errorf("%s: %v", unit, err)
+	}
+	if rounds := on.applied() - began; rounds > maxRounds {
+		t.Errorf("%s took %d log entries, want at most %d", unit, rounds, maxRounds)
+	}
+}
+
+var (
+	unitsWithoutBlock = []string{
+		"MULTI; XADD s * f v; HSET {s}h f v; EXEC",
+		"XREADGROUP GROUP g c COUNT 1 STREAMS s >; MULTI; XACK s g 1-1; XADD s * f v; EXEC",
+		"XADD s * f v; WAIT 0 0",
+		"XADD s * f v; DBSIZE",
+	}
+	unitWithBlock = "XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >; XACK s g 1-1"
+)
+
+func TestPipelineSharesItsRounds(t *testing.T) {
+	for name, row := range map[string]struct {
+		nodes, partitions int
+		setup             string
+	}{
+		"standalone":       {1, 1, "PING"},
+		"cluster":          {3, 1, "PING"},
+		"eight partitions": {3, 8, "PING"},
+		"topic":            {3, 1, "XQ.TOPIC s SHARDS 4"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				cluster := newClockCluster(t, row.nodes)
+				cluster.configure = func(c *config.Config) { c.Partitions = row.partitions }
+				cluster.start()
+				cluster.nodes[0].must(t, row.setup)
+				cluster.nodes[0].must(t, "XGROUP CREATE s g 0 MKSTREAM")
+				for _, n := range cluster.nodes {
+					n.must(t, "XLEN s") // the node looks up the topic
+					for _, unit := range append(unitsWithoutBlock, unitWithBlock) {
+						wantSharedRounds(t, n.client, n.process, unit)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestPipelineLargerThanTheReadBufferIsNotCutInATransaction(t *testing.T) {
+	p := start(t, newDisk())
+	wantSharedRounds(t, dial(t, p), p, "MULTI; XADD s * f "+strings.Repeat("v", 500)+"; INCR n; EXEC")
+}
+
+func TestForwardedPipelineSharesItsRoundsAndStopsAtABlockedCommand(t *testing.T) {
+	tr := apart(t)
+	for i := range tr.nodes {
+		c, other := tr.dial(i), tr.dial((i+1)%3)
+		for _, key := range []string{"a", "b"} {
+			c.must(t, "DEL "+key+" {"+key+"}after")
+			unit := strings.ReplaceAll("MULTI; RPUSH K x; EXEC; LLEN K; BLPOP K 0", "K", key)
+			c.wantReplies(t, unit+"; "+unit, fmt.Sprintf("[OK QUEUED [1] 1 [%s x] OK QUEUED [1] 1 [%[1]s x]]", key))
+			must.OK(t, c.send("MULTI", "SET {"+key+"}after 1", "EXEC", "BLPOP "+key+" 0", "INCR {"+key+"}after"))
+			c.replies(t, 3)
+			tr.nodes[i].blocked(t, 1)
+			other.wantReplies(t, "GET {"+key+"}after; RPUSH "+key+" y", "[1 1]")
+			wantReply(t, c.replies(t, 2), "[["+key+" y] 2]")
+		}
+	}
+}
+
+func TestTransactionsShareSyncsWithoutRaisingTheLevel(t *testing.T) {
+	disk := newDisk()
+	older := commandstest.TableAt(feature.Sequences - 1)
+	must.OK(t, live(t, disk, older, func(c *client) { c.must(t, "XGROUP CREATE s g 0 MKSTREAM") }))
+	p := start(t, disk, inPartitions(3))
+	c := dial(t, p)
+	for _, unit := range unitsWithoutBlock {
+		wantSharedRounds(t, c, p, unit)
+	}
+	c.wantReplies(t, "RPUSH l a b; BLPOP l 0; BLPOP l 0; LLEN l", "[2 [l a] [l b] 0]")
+	must.OK(t, p.stop(t))
+	must.OK(t, live(t, disk, older, func(c *client) { c.wantReplies(t, "XLEN s", "[400]") }))
+}
+
+func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
+	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
+		must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *client) {
+			c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
+			c.must(t, "XQ.SET s GROUP g FILTER f wanted")
+			must.OK(t, c.Send(
+				[]string{"MULTI"},
+				[]string{"EVAL", "for i = 1, 100000 do redis.call('xadd', 's', i, 'f', 'v') end", "1", "s"},
+				strings.Fields("XADD s 200000-1 f wanted"),
+				[]string{"EXEC"},
+				strings.Fields("XREADGROUP GROUP g c STREAMS s >"),
+				strings.Fields("XLEN s"),
+			))
+			wantReply(t, c.replies(t, 6)[4:], "[[[s [[200000-1 [f wanted]]]]] 100001]")
+		}))
+	}
+}
+
+func TestNothingRunsBeforeABlockedCommandIsAnswered(t *testing.T) {
+	for blocks, feeds := range map[string]string{
+		"BLPOP k 0":                                "RPUSH k x",
+		"BLMOVE k to LEFT LEFT 0":                  "RPUSH k x",
+		"BZPOPMIN k 0":                             "ZADD k 1 x",
+		"XREAD BLOCK 0 STREAMS s $":                "XADD s * f v",
+		"XREADGROUP GROUP g c BLOCK 0 STREAMS s >": "XADD s * f v",
+		"XREADGROUP GROUP g c BLOCK 0 STREAMS t >": "XADD t * f v",
+	} {
+		t.Run(blocks, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				cluster := newClockCluster(t, 3)
+				cluster.configure = onePartition
+				cluster.start()
+				n, other := cluster.nodes[1], cluster.nodes[2]
+				other.exchange(t, "XGROUP CREATE s g 0 MKSTREAM", "XQ.TOPIC t SHARDS 2", "XGROUP CREATE t g 0")
+				for round := range 2 { // the node knows the topic only in the second
+					must.OK(t, n.send("MULTI", "INCR n", "EXEC", blocks, "INCR n", "MULTI", "INCR n", "EXEC"))
+					wantReply(t, n.replies(t, 3)[2], fmt.Sprint([]int{3*round + 1}))
+					n.blocked(t, 1)
+					other.wantReplies(t, "GET n", fmt.Sprint([]int{3*round + 1}))
+					other.must(t, feeds)
+					wantReply(t, n.replies(t, 5)[1:], fmt.Sprintf("[%d OK QUEUED [%d]]", 3*round+2, 3*round+3))
+				}
+				state := fmt.Sprint(n.exchange(t, "GET n", "DEBUG DIGEST"))
+				for _, replica := range cluster.nodes {
+					replica.wantReplies(t, "GET n; DEBUG DIGEST", state)
+				}
+				cluster.crash()
+				cluster.start()
+				cluster.nodes[0].wantReplies(t, "GET n", "[6]")
+			})
+		})
+	}
+}
+
+func TestCommandsAfterABlockedOneAreCheckedAndCountedWhenTheyRun(t *testing.T) {
+	p := start(t, newDisk())
+	c, admin := dial(t, p), dial(t, p)
+	admin.must(t, "ACL SETUSER ann on >pw ~* +@all")
+	c.exchange(t, "AUTH ann pw", "CLIENT SETNAME worker", "RPUSH l a")
+	must.OK(t, c.send("BLPOP l 0", "BLPOP l 0", "INCR n", "CLIENT SETNAME other"))
+	p.blocked(t, 1)
+	if list := fmt.Sprint(admin.must(t, "CLIENT LIST")); !strings.Contains(list, "name=worker") || !strings.Contains(list, "cmd=blpop") {
+		t.Errorf("CLIENT LIST does not show the blocked worker:\n%s", list)
+	}
+	if info := fmt.Sprint(admin.must(t, "INFO commandstats")); !strings.Contains(info, "blpop:calls=2,") || strings.Contains(info, "incr:") {
+		t.Errorf("want two calls of BLPOP and none of INCR:\n%s", info)
+	}
+	admin.exchange(t, "ACL SETUSER ann -incr", "RPUSH l b")
+	wantReply(t, c.replies(t, 4), "[[l a] [l b] NOPERM User ann has no permissions to run the 'incr' command OK]")
+}
+
+func TestBlockedClientIsServedBeforeALaterCommandOfThePipeline(t *testing.T) {
+	p := start(t, newDisk())
+	c, waiter := dial(t, p), dial(t, p)
+	must.OK(t, waiter.send("BLPOP l 0"))
+	p.blocked(t, 1)
+	c.wantReplies(t, "MULTI; RPUSH l a; EXEC; LPOP l", "[OK QUEUED [1] <nil>]")
+	wantReply(t, next(t, waiter), "[l a]")
+
+	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	must.OK(t, waiter.send("XREADGROUP GROUP g w BLOCK 0 STREAMS s >"))
+	p.blocked(t, 1)
+	c.wantReplies(t, "MULTI; XADD s 1-1 f v; EXEC; XREADGROUP GROUP g c STREAMS s >", "[OK QUEUED [1-1] <nil>]")
+	wantReply(t, next(t, waiter), "[[s [[1-1 [f v]]]]]")
+}
+
+func TestTransactionOnAnUnknownTopicIsNotOvertaken(t *testing.T) {
+	for pipeline, want := range map[string]string{
+		"MULTI; XADD t * f v; SET k first; EXEC; SET k second; GET k": "[OK second]",
+		"MULTI; XLEN t; GET k; EXEC; SET k second; PING":              "[OK PONG]",
+	} {
+		inVirtualTime(t, func(t *testing.T) {
+			cluster := newClockCluster(t, 3)
+			cluster.configure = onePartition
+			cluster.start()
+			cluster.nodes[0].must(t, "XQ.TOPIC t SHARDS 1")
+			replies := cluster.nodes[1].exchange(t, linesOf(pipeline)...)
+			if err := firstError(replies); err != nil || strings.Contains(fmt.Sprint(replies[3]), "second") {
+				t.Errorf("%s: got %v", pipeline, replies)
+			}
+			wantReply(t, replies[4:], want)
+		})
+	}
+}
+
+func TestCommandForAnotherPartitionWaitsForATransaction(t *testing.T) {
+	p := start(t, newDisk(), inPartitions(2))
+	c, other := dial(t, p), dial(t, p)
+	must.OK(t, c.send("MULTI", "SET a 1", "EXEC", "BLPOP {a}l 0", "SET b 1"))
+	p.blocked(t, 1)
+	other.wantReplies(t, "GET a; GET b; RPUSH {a}l x", "[1 <nil> 1]")
+	wantReply(t, c.replies(t, 5), "[OK QUEUED [OK] [{a}l x] OK]")
+}
+
+func TestErrorInAPipelineAffectsOnlyItsOwnUnit(t *testing.T) {
+	c := dial(t, start(t, newDisk(), inPartitions(2)))
+	const tx, done = "MULTI; INCR a; EXEC; ", "OK QUEUED"
+	for unit, want := range map[string]string{
+		"MULTI; SELECT 1; INCR; EXEC": "EXECABORT",
+		"MULTI; INCR a; INCR b; EXEC": "CROSSSLOT",
+		"MULTI; LPUSH a x; EXEC":      "WRONGTYPE",
+		"LPUSH a x":                   "WRONGTYPE",
+		"BLPOP a 0":                   "WRONGTYPE",
+		"EXEC":                        "ERR EXEC without MULTI",
+	} {
+		c.must(t, "DEL a")
+		got := fmt.Sprint(c.exchange(t, linesOf(tx+tx+unit+"; "+tx+"GET a")...))
+		if !strings.HasPrefix(got, "["+done+" [1] "+done+" [2] ") || !strings.Contains(got, want) || !strings.HasSuffix(got, done+" [3] 3]") {
+			t.Errorf("%s: got %s, want %s between the counts 2 and 3", unit, got, want)
+		}
+	}
+}
+
+func TestPipelineIsAnsweredUpToTheEndOfItsInput(t *testing.T) {
+	for rest, want := range map[string]string{"": "", "*x\r\n": "ERR Protocol error: invalid multibulk length"} {
+		for _, listener := range []config.Listener{config.ListenerAuto, config.ListenerRedcon} {
+			c := dial(t, start(t, newDisk(), func(c *config.Config) { c.Listener = listener }))
+			_, err := c.Write([]byte("MULTI\r\nRPUSH l a\r\nEXEC\r\nBLPOP l 0\r\nINCR n\r\n" + rest))
+			must.OK(t, err)
+			must.OK(t, c.Conn.Conn.(*net.TCPConn).CloseWrite())
+			wantReply(t, c.replies(t, 5), "[OK QUEUED [1] [l a] 1]")
+			if reply, _ := c.receive(); reply != nil && fmt.Sprint(reply) != want || reply == nil && want != "" {
+				t.Errorf("%s: got %v after the replies, want %q", listener, reply, want)
+			}
+		}
+	}
+}
+
+func TestLongReadInAPipelineSeesOnlyEarlierWrites(t *testing.T) {
+	c := dial(t, start(t, newDisk()))
+	addEntries(t, c, "s", 1, 5000)
+	value := strings.Repeat("v", 2<<20)
+	c.must(t, "XADD s 6000-1 f "+value)
+	replies := c.exchange(t, linesOf("MULTI; XADD s 7000-1 f v; EXEC; XRANGE s - +; XREAD BLOCK 0 STREAMS s 5999; DEL s; XLEN s")...)
+	if n := len(replies[3].([]any)); n != 5002 {
+		t.Errorf("XRANGE returned %d entries, want 5002", n)
+	}
+	if got, want := fmt.Sprint(replies[4:]), "[[[s [[6000-1 [f "+value+"]] [7000-1 [f v]]]]] 1 0]"; got != want {
+		t.Errorf("got %d bytes for XREAD, DEL and XLEN, want %d", len(got), len(want))
+	}
+}
+
+func TestInvalidationFollowsTheReplyOfAPipelinedRead(t *testing.T) {
+	c := dial(t, start(t, newDisk()))
+	c.exchange(t, "HELLO 3", "CLIENT TRACKING ON OPTIN", "MSET a 1 b 1")
+	pipeline := "MULTI; GET b; EXEC; CLIENT CACHING YES; MULTI; GET a; EXEC; GET b; SET b 2; SET a 2"
+	must.OK(t, c.send(linesOf(pipeline)...))
+	wantReply(t, c.replies(t, 11), "[OK QUEUED [1] OK OK QUEUED [1] [invalidate [a]] 1 OK OK]")
+}
+
+func TestPauseHoldsTheWritesOfAPipeline(t *testing.T) {
+	p := start(t, newDisk())
+	c, admin := dial(t, p), dial(t, p)
+	admin.must(t, "CLIENT PAUSE 600000 WRITE")
+	must.OK(t, c.send(linesOf("DBSIZE; MULTI; GET a; EXEC; GET a; SET a 1")...))
+	waittest.Until(t, "the write is postponed", func() bool { return p.front.Postponed() == 1 })
+	admin.wantReplies(t, "GET a; CLIENT UNPAUSE", "[<nil> OK]")
+	wantReply(t, c.replies(t, 6), "[0 OK QUEUED [<nil>] <nil> OK]")
+}
