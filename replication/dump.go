@@ -169,6 +169,9 @@ func appendDump(b []byte, r *entry.Request) []byte {
 		}
 		return append(b, '\n')
 	}
+	if r.Stops {
+		b = append(b, " stops if blocked,"...)
+	}
 	b = append(b, " db "...)
 	b = strconv.AppendInt(b, int64(r.DB), 10)
 	return append(AppendWords(b, r.Args), '\n')

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
@@ -219,7 +220,7 @@ func TestUpgradeConvertsOrderedGroupsAndEndsTheirWarning(t *testing.T) {
 // Go workers try DEADID unasked, which must not prevent a downgrade.
 func TestDeadIDKeepsTheLevel(t *testing.T) {
 	t.Parallel()
-	disk, older := newDisk(), commandstest.OlderTable()
+	disk, older := newDisk(), commandstest.TableAt(feature.JobRecords-1)
 	must.OK(t, live(t, disk, older, func(c *client) { c.must(t, "SET k a") }))
 	must.OK(t, live(t, disk, control.NewTable(), func(c *client) {
 		if got := fmt.Sprint(c.do(t, "XQ.NACK s g c FATAL IDS 1 0-0 DEADID 0-0")); !strings.Contains(got, "not available yet") {

@@ -72,7 +72,8 @@ func pipelinedUnitsOf(t *testing.T, table *commands.Table) (units []pipelinedUni
 	must.OK(t, err)
 	covered := map[*commands.Command]bool{}
 	for line := range strings.Lines(string(file)) {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
 			continue
 		}
 		u := pipelinedUnit{lines: strings.Split(line, "; "), example: true}
