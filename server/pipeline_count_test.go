@@ -24,11 +24,11 @@ const (
 // class Barrier are exceptions too, unless they are Stateless: they report or change what other
 // commands see.
 var unpipelined = map[string]string{
-	"WATCH":       "EXEC needs its result",
-	"SWAPDB":      "first checks that neither database has a topic",
-	"XQ.TOPIC":    "takes several steps",
-	"XQ.SHARDS":   "needs a topic, on which it takes several steps",
-	"XQ.TRIMMED":  "needs a topic, on which it takes several steps",
+	"WATCH":      "EXEC needs its result",
+	"SWAPDB":     "first checks that neither database has a topic",
+	"XQ.TOPIC":   "takes several steps",
+	"XQ.SHARDS":  "needs a topic, on which it takes several steps",
+	"XQ.TRIMMED": "needs a topic, on which it takes several steps",
 }
 
 func isException(c *commands.Command) bool {
