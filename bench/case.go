@@ -51,6 +51,10 @@ type testCase struct {
 	mode  fsync
 	// partitions is the number of partitions of the Millrace under test. 0 means one partition.
 	partitions int
+	// flags holds extra command-line arguments of a standalone Millrace. Such a case has no peers.
+	flags []string
+	// syncDelay is added to each sync of a standalone server.
+	syncDelay time.Duration
 	// nodes is the cluster size for each server, or 0 for a standalone node.
 	nodes int
 	// tls makes the servers also accept TLS clients.
@@ -67,6 +71,8 @@ type testCase struct {
 	fresh bool
 	// rounds caps the number of rounds of a slow case. 0 means no cap.
 	rounds int
+	// table is the heading of the table in which -case repeats the medians, or "" for none.
+	table string
 }
 
 // result holds the measurements of a case.
@@ -236,8 +242,10 @@ func (b *bench) serve(k kind, c *testCase) (*server, error) {
 		return b.startTLS(k, c)
 	case c.api:
 		return b.startAPI(k, c)
+	case c.syncDelay > 0:
+		return b.startOnSlowDisk(k, c)
 	}
-	return b.start(k, c.mode, c.partitions)
+	return b.start(k, c.mode, c.partitions, c.flags...)
 }
 
 // verifyAllSynced calls verifySynced for every node of a cluster, although an acknowledgement requires only a majority.

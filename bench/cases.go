@@ -28,6 +28,7 @@ func cases() []*testCase {
 	all = append(all, pendingCases()...)
 	all = append(all, pubsubCases()...)
 	all = append(all, besideCases()...)
+	all = append(all, slowDiskCase())
 	all = append(all, stallCases()...)
 	all = append(all, memoryCases()...)
 	all = append(all, restartCases()...)
@@ -46,7 +47,12 @@ func cases() []*testCase {
 	all = append(all, followCases()...)
 	all = append(all, spreadCases()...)
 	all = append(all, groupCostCases()...)
-	all = append(all, clusterCases()...)          // their clusters keep running until the benchmark exits
+	all = append(all, clientCases()...)
+	all = append(all, pipelineCases()...)
+	// From here on, clusters keep running until the benchmark exits.
+	all = append(all, clusterClientCase())
+	all = append(all, clusterPipelineCases()...)
+	all = append(all, clusterCases()...)
 	all = append(all, backupCasesOfClusters()...) // they leave 500 MB in the cluster
 	// These are last, because they change the cluster's settings.
 	all = append(all, packingCases(3)...)

@@ -33,6 +33,14 @@
 // The spread/... cases start clusters in which each partition is replicated on only some nodes. Because all nodes share this machine,
 // spread/grow reports not the measured rate but the rate at which the busiest node would saturate its CPU.
 //
+// The pipeline/... cases send pipelines of 100 units, such as transactions, on one connection.
+// Each round also measures a reference: the same commands without MULTI or BLOCK.
+//
+// The clients/... cases run client libraries and job queues with their default settings and many
+// concurrent callers. Their programs are in the directory clients, which is a separate module. A
+// case is skipped if its language or library is not installed. The servers share the cores with
+// the program, so the table shows the CPU time of both.
+//
 // The limit/... cases measure the upper bound set by the client and the disk, using a no-op server (bare.go), and the CPU time
 // of the Raft library alone (bareraft.go).
 //

@@ -129,6 +129,7 @@ func run() error {
 		}
 	}
 	if *pattern != "" {
+		printTables(os.Stdout, results)
 		return nil
 	}
 	if err := b.printReport(os.Stdout, results); err != nil || *write == "" {

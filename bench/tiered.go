@@ -287,7 +287,7 @@ func (j tieredJob) idleStreams() ([]float64, error) {
 }
 
 // ownInfo returns a field of INFO if the server is the Millrace under test, and 0 on a baseline server.
-func (j tieredJob) ownInfo(field string) (float64, error) {
+func (j *job) ownInfo(field string) (float64, error) {
 	if j.kind != millrace {
 		return 0, nil
 	}
