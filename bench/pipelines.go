@@ -79,9 +79,10 @@ func (s pipelineSetup) cases() (all []*testCase) {
 func (s pipelineSetup) metrics(u pipelineUnit) []metric {
 	rate := metric{unit: "units/s"}
 	share := metric{name: "unit / reference", unit: "x"}
-	if len(s.base.peers) > 0 {
+	switch {
+	case len(s.base.peers) > 0:
 		rate.goal = 1.2
-	} else {
+	case s.base.partitions <= 1 || u.name != "dbsize": // the goal is for pipelines within one partition
 		share.minimum = 0.7
 	}
 	metrics := []metric{rate, {name: "per pipeline", unit: "syncs", lower: true}}

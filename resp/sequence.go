@@ -54,6 +54,9 @@ func (m member) Fill(o replication.Outcome, reply []byte) {
 // decided returns the commands whose outcome is that of the sequence. After any other error than a
 // timeout, each command is dispatched again, because the error may concern only some of them.
 func (q *sequence) decided() []*replication.Request {
+	if broken.Is(broken.SequenceRunsTwice) && len(q.req.Exec) < len(q.members) {
+		return nil
+	}
 	if q.outcome == replication.Ran || q.outcome == replication.Uncertain || bytes.HasPrefix(q.failure, []byte("-CLUSTERDOWN ")) {
 		return q.req.Exec
 	}
@@ -77,7 +80,7 @@ func (q *sequence) answer() {
 	s.mu.Unlock()
 	before := s.ahead.count
 	var late []*slot
-	if n := len(decided); n > 0 && (n == len(q.members) || !broken.Is(broken.SequenceRunsTwice)) {
+	if n := len(decided); n > 0 {
 		late = q.answerUpTo(decided[n-1].To.(member).slot)
 	}
 	q.prepareNext(len(decided), before-s.ahead.count)
