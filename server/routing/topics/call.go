@@ -24,7 +24,6 @@ type call struct {
 	topics   []*resolved // for each key; nil for a key that is no topic
 	predates bool        // the client was blocked before its topics existed
 
-	anyShard bool         // the command adds an entry that may go to any shard
 	began    uint64       // Router.clock when an XREAD began; 0 if the call shares no scans
 	received atomic.Int64 // bytes that the reads of the current round have returned
 	scatter  *scatter     // set by route

@@ -62,6 +62,12 @@ func (v *catalogVersion) topicsOf(q *replication.Request, to []*resolved) []*res
 	return to
 }
 
+// hasTopicOf reports whether any key of a command is a topic.
+func (v *catalogVersion) hasTopicOf(q *replication.Request) bool {
+	var few [4]*resolved
+	return v.topicsOf(q, few[:0]) != nil
+}
+
 // update stores topics, and removes those whose spec is nil. It returns the result.
 func (c *catalog) update(specs map[name]*topic.Spec) *catalogVersion {
 	c.mu.Lock()

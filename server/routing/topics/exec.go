@@ -14,14 +14,14 @@ import (
 
 // routeExec routes a transaction or a sequence.
 func (r *Router) routeExec(q *replication.Request, known *catalogVersion) error {
-	if usesTopics(q, known) {
+	onTopics := usesTopics(q, known)
+	if q.Sequence && r.ignoresOutdatedCache(q, known) || !q.Sequence && onTopics {
 		q.CatalogVersion |= afterReturns
+	}
+	if onTopics {
 		c := r.newCall(q)
 		s, err := planExec(c, known)
 		return r.attach(c, s, err)
-	}
-	if q.Sequence && len(known.topics) > 0 && slices.ContainsFunc(q.Exec, hasNoKeys) {
-		q.CatalogVersion |= afterReturns
 	}
 	err := r.Router.Route(q)
 	forStreams := func(one *replication.Request) bool {
@@ -34,7 +34,14 @@ func (r *Router) routeExec(q *replication.Request, known *catalogVersion) error 
 }
 
 func usesTopics(q *replication.Request, known *catalogVersion) bool {
-	return len(known.topics) > 0 && slices.ContainsFunc(q.Exec, func(one *replication.Request) bool { return known.topicsOf(one, nil) != nil })
+	return len(known.topics) > 0 && slices.ContainsFunc(q.Exec, known.hasTopicOf)
+}
+
+// ignoresOutdatedCache reports whether a sequence has a command for which Route sets afterReturns.
+func (r *Router) ignoresOutdatedCache(q *replication.Request, known *catalogVersion) bool {
+	return len(known.topics) > 0 && slices.ContainsFunc(q.Exec, func(one *replication.Request) bool {
+		return hasNoKeys(one) || r.handlers[one.Op.(*commands.Command)] == nil && known.hasTopicOf(one)
+	})
 }
 
 // runExec runs a transaction whose keys are resolved.
@@ -74,63 +81,99 @@ type execPlan struct {
 }
 
 // add appends the requests for all of the commands, or for none if it returns an error.
-func (x *execPlan) add(unit []*replication.Request) error {
+func (x *execPlan) add(unit []*replication.Request) (err error) {
 	reqs := x.whole.req.Exec
 	for _, q := range unit {
-		topics := x.known.topicsOf(q, nil)
+		var few [4]*resolved
+		topics, first := x.known.topicsOf(q, few[:0]), len(reqs)
 		if topics == nil || !q.Op.(*commands.Command).TakesTopicNote() {
 			reqs = append(reqs, q)
 			continue
 		}
-		one := x.call.router.newCall(q)
-		one.topics = topics
-		s, err := planInExec(one)
+		reqs, err = x.appendOnTopics(reqs, q, topics)
 		if err != nil {
 			return err
 		}
-		for _, p := range s.parts {
-			// Only a logged command can make the transaction return. A single read returns by itself.
-			if x.whole.req.Kind == replication.Change && !q.Step.Has(replication.Single) {
-				p.req.Kind = replication.Change
+		reqs[first].Step |= q.Step & replication.Begins
+		// Only a logged command can make the transaction return. A single read returns by itself.
+		if x.whole.req.Kind == replication.Change && !q.Step.Has(replication.Single) {
+			for _, part := range reqs[first:] {
+				part.Kind = replication.Change
 			}
 		}
-		s.parts[0].req.Step |= q.Step & replication.Begins
-		if one.anyShard {
-			x.keyless[&s.parts[0].req] = topics[0]
-		}
-		one.finishWith(s)
-		reqs = s.appendRequests(reqs)
 	}
 	x.whole.req.Exec = reqs
 	return nil
+}
+
+// appendOnTopics appends the requests for a command of which at least one key is a topic.
+func (x *execPlan) appendOnTopics(reqs []*replication.Request, q *replication.Request, topics []*resolved) ([]*replication.Request, error) {
+	if direct := x.toOneShard(q, topics); direct != nil {
+		return append(reqs, direct), nil
+	}
+	one := x.call.router.newCall(q)
+	one.topics = slices.Clone(topics)
+	s, err := planInExec(one)
+	if err != nil {
+		return nil, err
+	}
+	one.finishWith(s)
+	return s.appendRequests(reqs), nil
+}
+
+// toOneShard returns a copy of a request that needs only one shard, and otherwise nil. The shard
+// answers the client itself.
+func (x *execPlan) toOneShard(q *replication.Request, topics []*resolved) *replication.Request {
+	r, cmd, t := x.call.router, q.Op.(*commands.Command), topics[0]
+	h := r.handlers[cmd]
+	if h == nil || h.hasLongName(q.Args) || !h.triesSingle(r, q, t, q.Args) {
+		return nil
+	}
+	shard, ok := h.single(t, cmd, q.Args)
+	if !ok {
+		return nil
+	}
+	direct := q.Again()
+	direct.Args, direct.Keys, direct.Step, direct.Note = slices.Clone(q.Args), q.Keys, q.Step, t.note
+	if shard == commands.AnyShard {
+		x.keyless[direct] = t
+	} else {
+		direct.Args[1] = t.keys[shard]
+	}
+	return direct
 }
 
 // planSequence ends a sequence before a command that takes several rounds, or may delete topics. When
 // the shards have replied, the client's sequence is shortened to the units that they have kept.
 func (x *execPlan) planSequence() (*scatter, error) {
 	q, whole := x.call.q, &x.whole.req
-	whole.Sequence = true
-	clientLength := map[int]int{} // by the corresponding length of whole.Exec
-	n := 0
+	whole.Sequence, whole.Exec = true, make([]*replication.Request, 0, len(q.Exec))
 	q.KeepWhile(func(unit []*replication.Request) bool {
-		if slices.ContainsFunc(unit, changesAllKeys) || x.add(unit) != nil {
-			return false
-		}
-		n += len(unit)
-		clientLength[len(whole.Exec)] = n
-		return true
+		return !slices.ContainsFunc(unit, changesAllKeys) && x.add(unit) == nil
 	})
-	if n == 0 {
+	if len(q.Exec) == 0 {
 		return nil, routing.ErrNoSequence
 	}
 	x.call.router.placeKeyless(whole, x.keyless)
 	s := only(x.whole)
-	s.failed = func(error) { q.Exec = q.Exec[:clientLength[len(whole.Exec)]] }
+	s.failed = func(error) { keepSameUnits(q, whole) }
 	s.merge = func(replies []merge.Value) merge.Value {
-		s.failed(nil)
+		keepSameUnits(q, whole)
 		return replies[0]
 	}
 	return s, nil
+}
+
+// keepSameUnits shortens a sequence to as many units as another has.
+func keepSameUnits(q, other *replication.Request) {
+	units := 0
+	for range other.Units() {
+		units++
+	}
+	q.KeepWhile(func([]*replication.Request) bool {
+		units--
+		return units >= 0
+	})
 }
 
 func hasNoKeys(q *replication.Request) bool { return len(q.Op.(*commands.Command).Keys) == 0 }

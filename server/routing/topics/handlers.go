@@ -75,14 +75,12 @@ func (h *handler) plan(c *call) (*scatter, error) {
 	if c.topics != nil && h.hasLongName(c.args) {
 		return nil, errLongName
 	}
-	if h.triesSingle(c.router, c.q, c.topics, c.args) {
+	if h.single != nil && h.triesSingle(c.router, c.q, c.topics[0], c.args) {
 		if shard, ok := h.single(c.topics[0], c.cmd, c.args); ok {
-			c.anyShard = shard == commands.AnyShard
-			if c.anyShard && !c.isEnclosed() {
+			if shard == commands.AnyShard {
 				shard = c.router.anyShard(c.topics[0], c.router.hasLeader)
 			}
-			p := c.onShard(max(shard, 0)) // planExec chooses for a transaction
-			return only(p.asWhole()), nil
+			return only(c.onShard(shard).asWhole()), nil
 		}
 	}
 	if h.round == nil {
@@ -95,9 +93,9 @@ func (h *handler) plan(c *call) (*scatter, error) {
 	return s, err
 }
 
-func (h *handler) triesSingle(r *Router, q *replication.Request, topics []*resolved, args [][]byte) bool {
+func (h *handler) triesSingle(r *Router, q *replication.Request, t *resolved, args [][]byte) bool {
 	inMulti := q.InExec && !q.Step.Has(replication.Single)
-	return h.single != nil && (h.prefersRun == nil || inMulti || !h.prefersRun(r, topics[0], args))
+	return h.single != nil && (h.prefersRun == nil || inMulti || !h.prefersRun(r, t, args))
 }
 
 func shardOfEntry(t *resolved, cmd *commands.Command, args [][]byte) (int, bool) {

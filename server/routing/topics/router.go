@@ -107,7 +107,7 @@ func (r *Router) routeTopics(q *replication.Request, cmd *commands.Command, topi
 		return r.Router.Route(q)
 	case h.fresh, h.hasLongName(q.Args): // the cache may be stale, and plain streams have no such limit
 		return commands.ErrTopicUnknown
-	case h.triesSingle(r, q, topics, q.Args):
+	case h.triesSingle(r, q, topics[0], q.Args):
 		if shard, ok := h.single(topics[0], cmd, q.Args); ok {
 			if shard == commands.AnyShard {
 				shard = r.anyShard(topics[0], r.hasLeader)
