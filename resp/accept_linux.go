@@ -13,10 +13,7 @@ import (
 func (f *epollFrontend) accept(ctx context.Context, ln net.Listener) {
 	var backoff acceptBackoff
 	for ctx.Err() == nil {
-		nc, err := ln.Accept()
-		if err == nil {
-			err = f.takeOver(nc)
-		}
+		err := f.acceptOne(ln)
 		if err == nil {
 			backoff = 0
 			continue
@@ -27,6 +24,21 @@ func (f *epollFrontend) accept(ctx context.Context, ln net.Listener) {
 		f.server.log.Warn("cannot accept client connection", "code", "node-accept-failed", "err", err)
 		backoff.wait(ctx.Done())
 	}
+}
+
+func (f *epollFrontend) acceptOne(ln net.Listener) error {
+	if raw, ok := ln.(*rawListener); ok {
+		nc, fd, err := raw.accept(&f.server.limits)
+		if err == nil {
+			f.register(nc, fd)
+		}
+		return err
+	}
+	nc, err := ln.Accept()
+	if err != nil {
+		return err
+	}
+	return f.takeOver(nc)
 }
 
 // takeOver moves a connection from Go's poller to a loop by duplicating the descriptor and closing the original. The original must be

@@ -60,14 +60,17 @@ func (c *conn) handle(events uint32) {
 	case events&(unix.EPOLLERR|unix.EPOLLHUP) != 0:
 		c.markLost()
 	default:
-		if events&unix.EPOLLRDHUP != 0 {
-			// Stop watching for the hang-up: the event is level-triggered, and would be reported forever.
+		hungUp := events&unix.EPOLLRDHUP != 0
+		if hungUp {
 			s.hungUp = true
-			c.setMask(c.mask &^ unix.EPOLLRDHUP)
 			s.cancelWait()
 		}
 		if events&unix.EPOLLIN != 0 {
 			c.read()
+		}
+		// The event is level-triggered, and would be reported forever. At the end of the input, read has changed the mask already.
+		if hungUp && !c.closed {
+			c.setMask(c.mask &^ unix.EPOLLRDHUP)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 // frontend is an implementation of connection handling. There are two: epoll event loops, and redcon with a goroutine per connection.
 // A server's frontends run side by side, each with its own listeners. A frontend without listeners does not run.
 type frontend interface {
-	// supports reports whether the frontend can serve a listener's connections.
-	supports(net.Listener) bool
+	// adopt returns what to pass to run for a listener, or nil if the frontend cannot serve its connections.
+	adopt(net.Listener) net.Listener
 	// run serves the listeners until ctx is done. It returns after all goroutines have exited and all connections are closed.
 	run(ctx context.Context, listeners []net.Listener) error
 	// drain stops reading. It is called after the listeners are closed. Each connection closes when it is finished.
@@ -66,8 +66,8 @@ func (srv *Server) assign(listeners []net.Listener) map[frontend][]net.Listener 
 	assigned := make(map[frontend][]net.Listener)
 	for _, ln := range listeners {
 		for _, f := range srv.frontends {
-			if f.supports(ln) {
-				assigned[f] = append(assigned[f], ln)
+			if adopted := f.adopt(ln); adopted != nil {
+				assigned[f] = append(assigned[f], adopted)
 				break
 			}
 		}

@@ -29,13 +29,23 @@ func newEpollFrontend(srv *Server, loops int) (frontend, error) {
 	return f, nil
 }
 
-// supports accepts listeners whose connections are sockets, because the loops need file descriptors.
-func (f *epollFrontend) supports(ln net.Listener) bool {
+// adopt accepts listeners whose connections are sockets, because the loops need file descriptors.
+func (f *epollFrontend) adopt(ln net.Listener) net.Listener {
+	switch {
+	case !hasSockets(ln):
+		return nil
+	case f.server.options.Listen != nil: // it may use Multipath TCP
+		return ln
+	}
+	return withRawAccept(ln)
+}
+
+func hasSockets(ln net.Listener) bool {
 	switch ln := ln.(type) {
 	case *net.TCPListener, *net.UnixListener, *inProcessListener:
 		return true
 	case *tlsListener:
-		return f.supports(ln.Listener)
+		return hasSockets(ln.Listener)
 	}
 	return false
 }

@@ -34,7 +34,7 @@ func newRedconFrontend(srv *Server) frontend {
 	}
 }
 
-func (f *redconFrontend) supports(net.Listener) bool { return true }
+func (f *redconFrontend) adopt(ln net.Listener) net.Listener { return ln }
 
 func (f *redconFrontend) run(ctx context.Context, listeners []net.Listener) error {
 	var serving sync.WaitGroup

@@ -65,9 +65,12 @@ func ListenTCP(listen func(addr string) (net.Listener, error), addr string) (net
 	return ln, err
 }
 
-// listenSystem disables keep-alive. setKeepAlive enables it per connection, because the limits may change.
+// listenSystem disables keep-alive, which is enabled later because the limits may change. It also
+// disables Multipath TCP, whose listeners do not pass all socket options on in older kernels.
 func listenSystem(addr string) (net.Listener, error) {
-	return (&net.ListenConfig{KeepAlive: -1}).Listen(context.Background(), "tcp", addr)
+	config := net.ListenConfig{KeepAlive: -1}
+	config.SetMultipathTCP(false)
+	return config.Listen(context.Background(), "tcp", addr)
 }
 
 func closeAll(listeners []net.Listener) {
@@ -76,10 +79,13 @@ func closeAll(listeners []net.Listener) {
 	}
 }
 
+// keepAliveProbes is how many unanswered probes end a connection.
+const keepAliveProbes = 3
+
 // setKeepAlive configures TCP keep-alive probes. Errors are ignored.
 func (srv *Server) setKeepAlive(nc net.Conn) {
 	if t, ok := nc.(*net.TCPConn); ok {
 		every := srv.limits.Load().TCPKeepalive
-		_ = t.SetKeepAliveConfig(net.KeepAliveConfig{Enable: every > 0, Idle: every, Interval: every / 3, Count: 3})
+		_ = t.SetKeepAliveConfig(net.KeepAliveConfig{Enable: every > 0, Idle: every, Interval: every / keepAliveProbes, Count: keepAliveProbes})
 	}
 }
