@@ -20,20 +20,29 @@ var differentialCommands = flag.Int("differential-commands", 2000, "how many com
 // Random commands of all kinds, valid and invalid, are sent over several RESP2 and RESP3 connections, in pipelines that are split at
 // arbitrary bytes. Every reply and message must match that of a real Redis. Only one connection sends at a time, so the expected
 // result is deterministic. A failing scenario is minimized and printed as a transcript.
+// Deep pipelines with blocked commands in them follow, also on several partitions.
 func TestDifferential(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
-	redis := redistest.Start(t)
+	redis := redistest.Start(t, "--hz", "200") // an idle Redis notices timeouts only this often
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
 			markListener(t, listener)
 			p := serve(t, t.TempDir(), "--listener", listener, "--redis-version", "7.4.0", "--fsync", "no")
 			d := newServerPair(t, redis, p.Addr)
 			d.run(startSeed(t), differentialBudget())
+			d.runDeep(*seed, differentialBudget(), onePartition)
 			d.close()
 			p.stop()
 		})
 	}
+	t.Run("partitions", func(t *testing.T) {
+		p := serve(t, t.TempDir(), "--partitions", "3", "--redis-version", "7.4.0", "--fsync", "no")
+		d := newServerPair(t, redis, p.Addr)
+		d.runDeep(startSeed(t), differentialBudget(), severalPartitions)
+		d.close()
+		p.stop()
+	})
 }
 
 // Like TestDifferential, while all eligible entries are continuously moved to packs.

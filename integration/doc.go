@@ -7,6 +7,10 @@
 // The checkers run outside the killed process, and keep their own record of every reply. The -heavy flag selects sizes that take
 // minutes or gigabytes. Cluster tests run in parallel, because they mostly wait for elections and for other nodes.
 //
+// The differential test also sends deep pipelines that mix transactions, blocking commands and plain
+// commands, on one partition and on three (differential_deep_test.go). Whenever a command blocks,
+// other connections compare the keys and the published messages, and then feed that command.
+//
 // # What the differential test does not compare
 //
 // The rules in differences_test.go, each with its reason, exclude:
@@ -18,7 +22,7 @@
 //     the arguments that SCAN rejects, the keys that a blocked pop checks when it is woken;
 //   - messages that a connection publishes to itself, which follow the reply since 7.4.
 //
-// While a client is blocked, commands are sent one at a time, because in Millrace a blocked reader sees the state after a whole log
+// While a client is blocked, other clients' commands are sent one at a time, because in Millrace a blocked reader sees the state after a whole log
 // entry, not after each command in it.
 //
 // # Manual mutation tests
