@@ -7,6 +7,7 @@
 //
 //  1. The clients of package workload send commands to random nodes with go-redis (session_test.go), and record the results in a
 //     history. Their streams are continuously moved to tiered storage, in small packs. With -topics, they also use a topic.
+//     Two clients send deep pipelines of transactions, blocking commands and plain commands.
 //  2. Four faults are injected in sequence (nemesis_test.go). One in three is not healed before the next one starts. In half of the
 //     rounds with three or more nodes, nodes also join and leave (membership_test.go), each within two minutes.
 //  3. All faults are healed. Every node must accept a write within two minutes, and all replicas must converge to the same state

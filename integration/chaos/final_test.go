@@ -99,6 +99,9 @@ func (r *round) clean() error {
 	for _, op := range r.ops {
 		keys[op.Key] = true
 	}
+	for _, key := range r.load.JournalKeys() {
+		keys[key] = true
+	}
 	if r.topic != nil {
 		keys[r.topic.Key] = true
 	}

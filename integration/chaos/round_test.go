@@ -35,11 +35,15 @@ type round struct {
 	topic   *workload.Topic // set by startTopic
 	before  func() error    // runs under load, before the random faults; may be nil
 
-	maxPause time.Duration // between two operations of a client
+	maxPause   time.Duration // between two operations of a client
+	pipeliners int           // the number of clients that send deep pipelines
 }
 
 func newRound(t *testing.T, c *cluster, seed uint64) *round {
-	return &round{t: t, cluster: c, seed: seed, name: fmt.Sprint("r", seed), away: -1, topics: *withTopics, maxPause: 12 * time.Millisecond}
+	return &round{
+		t: t, cluster: c, seed: seed, name: fmt.Sprint("r", seed), away: -1, topics: *withTopics,
+		maxPause: 12 * time.Millisecond, pipeliners: 2,
+	}
 }
 
 // begin starts the clients.
@@ -47,6 +51,7 @@ func (r *round) begin() error {
 	r.load = workload.New(workload.Options{
 		Seed: r.seed, Prefix: r.name + ":",
 		Streams: 3, Producers: 4, Workers: 2, Readers: 2, Setters: 3, Counters: 2,
+		Pipeliners: r.pipeliners, Topics: r.topics,
 		MinPause: time.Millisecond, MaxPause: r.maxPause, Pipeline: 21, Operations: 200,
 		Block: 200 * time.Millisecond, Era: 2 * time.Second, Hard: 100, Jumps: r.jumps,
 		Connect: r.connect,
@@ -213,10 +218,22 @@ func (r *round) check() []string {
 	}
 	found, undecided := history.CheckAll(r.ops, final, checkTimeout)
 	found = append(found, r.checkTopic()...)
+	found = append(found, r.checkPipelines()...)
 	if undecided > 0 {
 		r.t.Logf("-seed %d: %d histories of keys were not decided within %v", r.seed, undecided, checkTimeout)
 	}
 	return found
+}
+
+// checkPipelines returns the first violation in the deep pipelines.
+func (r *round) checkPipelines() []string {
+	c := r.cluster.connect(0)
+	defer c.Close()
+	if err := r.load.CheckPipelines(c); err != nil {
+		return []string{err.Error()}
+	}
+	r.t.Logf("-seed %d: %s", r.seed, r.load.PipelineSummary())
+	return nil
 }
 
 // save writes all data needed to debug a failure to dir.

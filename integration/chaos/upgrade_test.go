@@ -34,6 +34,8 @@ func TestUpgradeFromARelease(t *testing.T) {
 		if err := c.isAtLevel(feature.Newest - 1); err != nil {
 			t.Fatalf("node.LastRelease must name the version before this one: %v", err)
 		}
+	} else {
+		r.pipeliners = 0 // the first releases lack some of their commands
 	}
 	r.failed(r.during("upgrade, back, and upgrade again", func() (err error) {
 		conn := c.connect(0)

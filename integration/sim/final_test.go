@@ -37,7 +37,7 @@ func (w *world) check() []string {
 		return []string{fmt.Sprint("read the final state: ", err)}
 	}
 	found, _ := history.CheckAll(w.ops, final, checkTimeout)
-	return found
+	return append(found, steps(w.checkPipelines)...)
 }
 
 // awaitConverged waits until all nodes have the same state and that state is briefly stable. By then, commands that the clients

@@ -77,6 +77,7 @@ func TestPartitionsChangeUnnoticed(t *testing.T) {
 				found = append(found, fmt.Sprintf("a client has got an error: %+v", op))
 			}
 		}
+		found = append(found, steps(w.load.PipelineError)...)
 		if !w.trace.contains("deleted a replica") {
 			found = append(found, "no replica was dropped")
 		}

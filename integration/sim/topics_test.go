@@ -68,8 +68,10 @@ func (w *world) playTopic(happens func() error) []string {
 	w.parts = 3
 	w.skewClocks()
 	return steps(w.form, w.awaitSkew, func() error {
-		return w.withPacks(func() error { return w.withTopic(happens) })
-	}, w.converged)
+		return w.withPacks(func() error {
+			return w.withTopic(func() error { return w.withPipelines(happens) })
+		})
+	}, w.converged, w.checkPipelines)
 }
 
 func TestTopicUnderFaults(t *testing.T) {

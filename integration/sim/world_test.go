@@ -124,7 +124,7 @@ func (w *world) truth() *workload.Cluster {
 // clients returns the workload options.
 func (w *world) clients() workload.Options {
 	return workload.Options{
-		Seed: w.seed, Streams: 2, Producers: 2, Workers: 2, Readers: 1, Setters: 2, Counters: 1,
+		Seed: w.seed, Streams: 2, Producers: 2, Workers: 2, Readers: 1, Setters: 2, Counters: 1, Pipeliners: 1,
 		MinPause: 20 * time.Millisecond, MaxPause: 200 * time.Millisecond, Pipeline: 11, Operations: 100,
 		Block: 2 * time.Second, Era: 5 * time.Second, Hard: 50, Jumps: w.jumps,
 		Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(w.nodes)) },

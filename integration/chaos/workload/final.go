@@ -19,6 +19,13 @@ func (w *Workload) MakeGroups(c Conn) error {
 			return err
 		}
 	}
+	for _, p := range w.pipeliners {
+		for _, j := range p.journals {
+			if err := j.create(c); err != nil {
+				return err
+			}
+		}
+	}
 	return nil
 }
 

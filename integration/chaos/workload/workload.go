@@ -25,6 +25,11 @@ type Options struct {
 	Setters   int
 	Counters  int
 
+	// Pipeliners is the number of clients that send deep pipelines, and Topics makes them use topics
+	// too. Both fields are optional.
+	Pipeliners int
+	Topics     bool
+
 	MinPause, MaxPause time.Duration // shortest and longest pause between two operations of a client
 	Pipeline           int           // maximum number of XADDs in a pipeline
 	Operations         int           // maximum number of operations per connection
@@ -47,11 +52,17 @@ type Workload struct {
 	over chan struct{} // closed by Stop
 	wg   sync.WaitGroup
 	last atomic.Int64 // most recently assigned connection number
+
+	pipeliners []*pipeliner
 }
 
 // New returns a workload that has not started. Its history begins now.
 func New(o Options) *Workload {
-	return &Workload{Options: o, Log: history.NewLog(), over: make(chan struct{})}
+	w := &Workload{Options: o, Log: history.NewLog(), over: make(chan struct{})}
+	for i := range o.Pipeliners {
+		w.pipeliners = append(w.pipeliners, w.newPipeliner(i))
+	}
+	return w
 }
 
 // StreamKey returns the key of the i-th stream.
@@ -79,6 +90,9 @@ func (w *Workload) Start() {
 	start(w.Counters, func(c *client) func() { return c.count })
 	for i := range w.Streams {
 		start(w.Workers, func(c *client) func() { return (&worker{client: c, key: w.StreamKey(i)}).work })
+	}
+	for _, c := range w.pipeliners {
+		w.wg.Go(c.run)
 	}
 }
 
