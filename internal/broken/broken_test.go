@@ -40,6 +40,8 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.SkipLogSync, "integration/sim", "TestPowerLossLosesNothing"},
 	{broken.UnorderedBroadcasts, "integration/sim", "TestBroadcastsRunInTheSameOrderInAllPartitions/cluster"},
 	{broken.ForwardedRunsTwice, "integration/sim", "TestForwardedWritesRunOnce"},
+	{broken.RunsPastBlocked, "integration/sim", "TestDeepPipelines"},
+	{broken.SequenceRunsTwice, "integration/sim", "TestDeepPipelines"},
 	{broken.EmptyPlaceGivesLease, "integration/sim", "TestEmptyArchiveLocationGivesNoLease"},
 	{broken.TakeoverDoesNotWait, "integration/sim", "TestTakeoverWaitsForTheLease"},
 	{broken.NoFloor, "integration/sim", "TestTopicCursorSurvivesClockSkew"},

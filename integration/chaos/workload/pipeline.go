@@ -35,6 +35,7 @@ type journal struct {
 // pipeline is a list of commands that is sent at once, and what must be true of their replies.
 type pipeline struct {
 	name         string
+	sentAt       time.Time
 	steps        []*step
 	transactions []transaction
 	writes       []write
@@ -49,6 +50,8 @@ type step struct {
 	mayFail bool // an error does not indicate a fault
 	outcome history.Outcome
 	reply   any
+	// answeredAt is when the partner received the reply. It is zero for the steps of a pipeline.
+	answeredAt time.Time
 }
 
 // transaction is the commands after MULTI, and the EXEC or DISCARD that ends them.
@@ -124,6 +127,7 @@ func (c *pipeliner) send(p *pipeline) {
 	for i, s := range p.steps {
 		commands[i] = s.words
 	}
+	p.sentAt = time.Now()
 	var following sync.WaitGroup
 	following.Go(func() { c.follow(p.cues) })
 	replies, _ := c.conn.Do(commands...) // without a reply, the outcome stays unknown
@@ -154,6 +158,7 @@ func (c *pipeliner) follow(cues []cue) {
 				return
 			}
 			s.record(replies[0])
+			s.answeredAt = time.Now()
 			if !s.ok() {
 				return
 			}

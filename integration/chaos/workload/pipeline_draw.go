@@ -304,13 +304,17 @@ func (d *drawing) awaitPartner() {
 	d.write(j, nil)
 	rest := d.drain(s, key)
 	d.expect(func(ids stored) error {
-		if len(tokensOf(take.reply)) == 0 {
+		fed := len(tokensOf(take.reply)) > 0
+		beforeTimeout := read.answeredAt.Sub(d.sentAt) < surely(feedTimeout)
+		if fed || take.ok() && beforeTimeout {
+			return d.checkMisses(ids, read, j, take)
+		}
+		return nil
+	})
+	d.expect(func(stored) error {
+		if len(tokensOf(take.reply)) == 0 || s.keeps {
 			return nil
 		}
-		err := cmp.Or(checkTokens(take, "#fed"), d.checkMisses(ids, read, j, take))
-		if !s.keeps {
-			err = cmp.Or(err, checkTokens(rest))
-		}
-		return err
+		return checkTokens(rest)
 	})
 }
