@@ -72,6 +72,7 @@ func TestDifferentialWithPacks(t *testing.T) {
 		}
 	}
 	d.run(startSeed(t), max(differentialBudget()/4, 10_000))
+	d.runDeep(*seed, differentialBudget(), onePartition)
 	d.close()
 	info := packer.Info(t.Context(), "persistence").Val()
 	t.Log(regexp.MustCompile(`pack_reads:\d+`).FindString(info))
