@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -161,7 +162,7 @@ func (p *serverPair) runDeep(first uint64, budget int, partitioning partitioning
 	for s := first; commands < budget; s++ {
 		d := drawDeep(rand.New(rand.NewPCG(s, 9)), partitioning)
 		blocks := map[int]bool{}
-		want, err := p.theirs.playDeep(d, func(i int) (bool, error) {
+		want, err := p.theirs.playDeep(d, func(i int, _ []string) (bool, error) {
 			waits, err := p.theirs.redisSenderBlocks()
 			blocks[i] = waits
 			return waits, err
@@ -169,7 +170,10 @@ func (p *serverPair) runDeep(first uint64, budget int, partitioning partitioning
 		if err != nil {
 			p.t.Fatalf("-seed %d: Redis: %v", s, err)
 		}
-		got, err := p.ours.playDeep(d, func(i int) (bool, error) {
+		got, err := p.ours.playDeep(d, func(i int, lines []string) (bool, error) {
+			if !slices.EqualFunc(lines, want[:min(len(lines), len(want))], same) {
+				return false, errors.New("not awaited after a difference, because it could block forever")
+			}
 			if !blocks[i] {
 				return false, nil
 			}
@@ -199,8 +203,8 @@ func firstDiff(got, want []string) string {
 
 // playDeep sends a pipeline to the emptied server. It returns a line for each reply, and for the
 // state at the end and whenever a command is blocked. blocks reports whether the command with an
-// index is blocked, and is called once all earlier replies have been read.
-func (s *diffServer) playDeep(d *deepPipeline, blocks func(int) (bool, error)) (lines []string, err error) {
+// index is blocked, and is called with the lines of all earlier commands.
+func (s *diffServer) playDeep(d *deepPipeline, blocks func(int, []string) (bool, error)) (lines []string, err error) {
 	if err := s.prepareDeep(d.proto); err != nil {
 		return nil, err
 	}
@@ -211,7 +215,7 @@ func (s *diffServer) playDeep(d *deepPipeline, blocks func(int) (bool, error)) (
 	for i, u := range d.cmds {
 		waits := false
 		if d.feeds[i] != "" {
-			if waits, err = blocks(i); err != nil {
+			if waits, err = blocks(i, lines); err != nil {
 				return lines, fmt.Errorf("command %d %q: %w", i, u.args, err)
 			}
 		}
