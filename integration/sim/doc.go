@@ -13,11 +13,13 @@
 //   - time: the bubble's clock, and for each node a wall clock that can jump.
 //
 // A seed determines one three-node cluster: its partition count, what the clients send (package workload), and the faults
-// (faults_test.go). One client sends deep pipelines of transactions, blocking commands and plain commands.
-// Streams are continuously moved to tiered storage, in small packs. At the end all faults are healed, every node
+// (faults_test.go). Streams are continuously moved to tiered storage, in small packs. At the end all faults are healed, every node
 // must accept writes, all replicas must have the same state, and the checkers of package history search for violations. The replicas
 // also compare their states every two seconds, and a difference fails the seed. A node may exit only if a fault is expected to make it
 // exit. The bubble fails automatically if a goroutine leaks.
+//
+// One client sends deep pipelines of transactions, blocking commands and commands without keys
+// (pipelines_test.go). Its commands must run at most once, and in order.
 //
 //	go test ./integration/sim                                        fixed seeds
 //	go test ./integration/sim -run Sim -args -seed 7 -again 20       one seed, 20 times

@@ -1,14 +1,16 @@
 package sim
 
 import (
+	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 )
 
-// Without faults, deep pipelines keep their guarantees and get no errors. Slow links leave time for a
-// command to overtake one in another partition.
+// Without faults, deep pipelines keep their guarantees and get no errors.
 func TestDeepPipelines(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
@@ -20,6 +22,56 @@ func TestDeepPipelines(t *testing.T) {
 				func() error { return w.load.PipelineError() })
 		})
 	})
+}
+
+// After EXEC or a command that may block, a command for another partition waits for its reply.
+func TestOtherPartitionWaitsForExecAndBlockingCommands(t *testing.T) {
+	const transaction = "MULTI; RPUSH {a}done x; EXEC"
+	inCluster(t, threePartitions, func(w *world) []func() error {
+		return []func() error{
+			w.leadOnePartitionEach,
+			w.unevenLinks,
+			w.isNotOvertaken(transaction, 1),
+			w.isNotOvertaken(transaction+"; "+transaction, 3),
+			w.isNotOvertaken("RPUSH {a}list x; BLMOVE {a}list {a}done LEFT RIGHT 0", 4),
+			w.isNotOvertaken(transaction+"; RPUSH {a}list x; BLMOVE {a}list {a}done LEFT RIGHT 0", 6),
+		}
+	})
+}
+
+// leadOnePartitionEach makes each node the leader of the partition with its index.
+func (w *world) leadOnePartitionEach() error {
+	for node := range w.nodes {
+		id, err := w.nodeID(node)
+		if err != nil {
+			return err
+		}
+		if err := w.until(resumeIn, w.expect(node, fmt.Sprint("MILLRACE TRANSFER ", node, " ", id), "OK")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isNotOvertaken returns a step that pipelines commands for partition 2, and then a push to
+// partition 0. A client that receives the push must find the given length of {a}done. With
+// unevenLinks, the push and that read together are faster than the link from node 1 to node 2.
+func (w *world) isNotOvertaken(lines string, length int) func() error {
+	return func() error {
+		var commands [][]string
+		for line := range strings.SplitSeq(lines+"; RPUSH {b}cue x", ";") {
+			commands = append(commands, strings.Fields(line))
+		}
+		sent := make(chan error, 1)
+		go func() {
+			sent <- w.with(1, func(c workload.Conn) error {
+				_, err := c.Do(commands...)
+				return err
+			})
+		}()
+		err := workload.InOrder(w.expect(0, "BLPOP {b}cue 0", "[{b}cue x]"), w.expect(0, "LLEN {a}done", fmt.Sprint(length)))
+		return errors.Join(err, <-sent)
+	}
 }
 
 // withPipelines runs happens while a client sends deep pipelines to streams and a topic.
