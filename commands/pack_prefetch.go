@@ -42,6 +42,7 @@ type Prefetcher struct {
 	db      int
 	now     int64
 	entries int   // entries read so far
+	probes  bool  // the pass is for NeedsLoad, so Load follows a miss
 	inStep  bool  // prefetchStep has begun
 	tries   int   // blocks requested from the page cache so far
 	bytes   int64 // bytes of packs loaded so far that are not pinned
@@ -50,7 +51,7 @@ type Prefetcher struct {
 // NeedsLoad reports whether a write command would have to wait for disk I/O when it is applied. It does not block.
 func (p PackedStreams) NeedsLoad(r Request, now int64) (lacks bool) {
 	defer recoverWouldBlock(&lacks)
-	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, values: maxValues}).run(r) != nil
+	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, values: maxValues, probes: true}).run(r) != nil
 }
 
 // Load loads from disk the stream entries that a write command needs. If it fails, the command must not be appended to the log.
@@ -89,9 +90,11 @@ func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool)
 	if pr.pin == nil {
 		return
 	}
-	if _, err := p.Load(half); err != nil {
+	loaded, err := p.Load(half)
+	if err != nil {
 		panic(err)
 	}
+	loaded.Release()
 	if !pr.pin(p, half) && waits {
 		pr.bytes += p.Size()
 	}
@@ -147,9 +150,13 @@ func (pr *Prefetcher) from(s *keyspace.StreamValue, id streams.ID, limit int64, 
 	if last.Less(id) {
 		return
 	}
-	s.Expect(id, streams.PackEntries, readaheadPacks)
+	if !pr.probes { // while every block is cached, the cursor keeps the read-ahead going
+		s.Expect(id, streams.PackEntries, readaheadPacks)
+	}
 	bytes := 0
-	for cur := pr.watched(s).Range(id, last); limit != 0 && pr.more() && cur.Next(); limit-- {
+	cur := pr.watched(s).Borrow(id, last)
+	defer cur.Close()
+	for ; limit != 0 && pr.more() && cur.Next(); limit-- {
 		bytes += cur.PackedSize()
 		if !counted && bytes >= maxPrefetchBytes && pr.checks == nil {
 			return

@@ -126,13 +126,15 @@ func deliverFresh(c *Call, r *readReply, o *readOptions, p *groupPosition, limit
 	}
 	for limit != 0 {
 		from, more := p.g.LastID().Next()
-		cur := p.s.Range(from, streams.MaxID)
+		cur := p.s.Borrow(from, streams.MaxID)
 		if !more || !cur.Next() {
 			return n
 		}
 		highest, any := p.g.MaxPending()
 		if !any || highest.Less(cur.ID()) {
-			return n + deliverNew(c, r, o, p, &cur, limit, consumer)
+			n += deliverNew(c, r, o, p, &cur, limit, consumer)
+			cur.Close()
+			return n
 		}
 		// The group was rewound, so some of these entries are already pending.
 		id := cur.ID()

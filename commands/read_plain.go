@@ -17,7 +17,8 @@ func (plainEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply)
 	consumer := seeConsumer(c, p.g, p.key, o.group, o.consumer)
 	claims := findClaims(c, &o, &p, &r.budget)
 	from, more := p.g.LastID().Next()
-	cur := p.s.Range(from, streams.MaxID)
+	cur := p.s.Borrow(from, streams.MaxID)
+	defer cur.Close()
 	more = more && cur.Next()
 	if len(claims) == 0 && !more {
 		return r

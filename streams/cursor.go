@@ -247,7 +247,7 @@ func (c *Cursor) NumFields() int {
 }
 
 // AppendFields appends the current entry's names and values, alternating, to dst. The slices alias the stream's immutable memory: they
-// stay valid indefinitely (but see Scan), and the caller must not modify them.
+// stay valid indefinitely (but see Scan and Borrow), and the caller must not modify them.
 func (c *Cursor) AppendFields(dst [][]byte) [][]byte {
 	if !c.atEntry() {
 		return dst

@@ -20,7 +20,7 @@
 //  2. Every chunk has a live entry. A chunk without one is dropped; if it was the tail, the previous chunk becomes the tail. So a
 //     stream with entries has a tail, unless its last chunk is in a shared pack.
 //  3. Bytes written to a chunk's buffer never change. Slices returned by a Cursor stay valid indefinitely and must not be modified.
-//     Only Cursor.Scan shortens their life.
+//     Only Cursor.Scan and Stream.Borrow shorten their life.
 //  4. A sealed *chunk or a tombstone bitmap is modified in place only if its epoch equals the stream's epoch. Otherwise it is copied
 //     first. Clone gives both streams a new epoch, so neither modifies shared data.
 //  5. Among a stream and its clones, only the stream that Clone was called on owns the spare capacity of the tail's buffer. The clones

@@ -4,17 +4,19 @@ import (
 	"encoding/binary"
 	"fmt"
 	"sort"
+	"sync/atomic"
 )
 
 // Opened is a pack decoded in memory: either its full entries or only their IDs (see Half). It is immutable.
 type Opened struct {
-	pack   *Pack
-	half   Half
-	chunks []chunk
-	starts []int        // for each chunk, the position of its first entry within the pack
-	stored []int        // PackIDs only: for each chunk, the size of its buffer with the full entries
-	blocks []blockRange // only for a whole shared pack
-	memory int64
+	pack    *Pack
+	half    Half
+	chunks  []chunk
+	starts  []int        // for each chunk, the position of its first entry within the pack
+	stored  []int        // PackIDs only: for each chunk, the size of its buffer with the full entries
+	blocks  []blockRange // only for a whole shared pack
+	memory  int64
+	readers atomic.Int64 // see Retain
 }
 
 // Memory returns the memory used by the decoded pack, in bytes.

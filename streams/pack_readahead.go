@@ -5,6 +5,8 @@ import "slices"
 const (
 	// prefetchDepth is the number of packs prefetched ahead of a sequential walk, and ahead of trims.
 	prefetchDepth = 2
+	// replayDepth is the number of packs that a replay prefetches when it enters one, including that one.
+	replayDepth = 5
 	// In place of one pack, blocks are prefetched up to bytesPerPack. Each read counts as at least bytesPerRead.
 	bytesPerPack = 256 << 10
 	bytesPerRead = 32 << 10
@@ -51,6 +53,11 @@ func (a *readAhead) flush() {
 	a.left -= max(a.bounds[len(a.bounds)-1]-a.bounds[0], bytesPerRead)
 	a.pack = nil
 }
+
+// replays reports whether the walk is one of a consumer's successive reads. Such a walk prefetches
+// for the next ones too, but only when it enters a pack: finding the blocks costs more than reading
+// a few cached entries.
+func (w *walk) replays() bool { return w.borrows && w.half == PackEntries }
 
 // prefetchFrom prefetches n packs in the direction of the walk, starting at an ID.
 func (w *walk) prefetchFrom(id ID, n int) {

@@ -62,9 +62,11 @@ type walk struct {
 	from, to ID // inclusive bounds
 	half     Half
 	reverse  bool
-	crossed  uint8 // how many boundaries between packs the walk has crossed, up to 3
-	unedited bool  // no entry was removed from the pack that the walk has opened last
-	scan     *scan // nil unless Cursor.Scan was called
+	crossed  uint8   // how many boundaries between packs the walk has crossed, up to 3
+	unedited bool    // no entry was removed from the pack that the walk has opened last
+	borrows  bool    // see Stream.Borrow
+	held     *Opened // the pack that a borrowing walk has opened last
+	scan     *scan   // nil unless Cursor.Scan was called
 }
 
 // walkIDs returns a walk over all chunks that loads only the IDs of packs.
@@ -168,7 +170,11 @@ func (w *walk) leave(prev *chunk, next *packRef) {
 		}
 	}
 	w.crossed = min(w.crossed+1, 3)
-	if !next.pack.shared || w.crossed == 2 || w.crossed > 2 && !samePack {
+	switch {
+	case w.replays() && !samePack:
+		w.prefetchFrom(next.first, replayDepth)
+	case w.replays():
+	case !next.pack.shared || w.crossed == 2 || w.crossed > 2 && !samePack:
 		w.prefetchFrom(next.first, 1+prefetchDepth)
 	}
 }
@@ -184,9 +190,12 @@ func (w *walk) open(p *packRef, prev *chunk) *Opened {
 			return o
 		}
 		w.leave(prev, p)
+	} else if w.replays() && !p.first.Less(w.from) { // the previous walk may have ended a pack
+		w.prefetchFrom(p.first, replayDepth)
 	}
 	o, err := w.stream.tryLoadPack(p.target(), w.half)
 	if err == nil {
+		w.hold(o)
 		return o
 	}
 	if watcher := w.stream.packs.watcher; w.half == PackIDs || watcher == nil || !watcher.Tolerates(err.(*PackError)) {

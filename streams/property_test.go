@@ -207,6 +207,7 @@ func rangeSome(t *rapid.T, p pair) {
 	}
 	sameEntries(t, p.stream.Range(from, to), want)
 	sameEntries(t, p.stream.RangeIDs(from, to), want)
+	sameEntries(t, p.stream.Borrow(from, to), want)
 	scan := p.stream.Range(from, to)
 	scan.Scan(int64(len(want)))
 	sameEntries(t, scan, want)

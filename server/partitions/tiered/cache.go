@@ -31,6 +31,8 @@ type cache struct {
 	kept, passed, pinned itemList
 	ahead                readAhead
 	growth               growth
+
+	buffers blockBuffers
 }
 
 type itemList struct {
@@ -51,13 +53,15 @@ type item struct {
 	pack *streams.Pack // the pack or the block
 	// load blocks until opened or err is set. Its first caller does the work, for all items that were reserved together. It is nil
 	// afterwards.
-	load   func()
-	opened *streams.Opened
-	err    error
-	pins   int
-	unused bool      // it counts as read-ahead
-	in     *itemList // nil while the item is being loaded, and after its eviction
-	at     *list.Element
+	load    func()
+	opened  *streams.Opened
+	err     error
+	buffer  *[]byte // from blockBuffers, if opened refers to one
+	pins    int
+	waiters int       // calls of cache.load that have yet to retain opened
+	unused  bool      // it counts as read-ahead
+	in      *itemList // nil while the item is being loaded, and after its eviction
+	at      *list.Element
 }
 
 func (it *item) memory() int64 { return it.opened.Memory() + itemOverhead }
@@ -89,6 +93,7 @@ func (c *cache) get(h half) *streams.Opened {
 	if it.in == &c.kept {
 		c.kept.MoveToFront(it.at)
 	}
+	it.opened.Retain()
 	return it.opened
 }
 
@@ -135,10 +140,17 @@ func (c *cache) load(wanted *item, read func([]*item)) (*streams.Opened, error) 
 	}
 	it := c.items[wanted.half]
 	c.useLocked(it)
+	it.waiters++
 	load := it.load
 	c.mu.Unlock()
 	if load != nil {
 		load()
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	it.waiters--
+	if it.err == nil {
+		it.opened.Retain()
 	}
 	return it.opened, it.err
 }
@@ -219,6 +231,7 @@ func (c *cache) moveLocked(it *item, to *itemList) {
 	} else {
 		c.ahead.release(it)
 		delete(c.items, it.half)
+		c.recycleLocked(it)
 	}
 	c.bytes.Store(c.kept.bytes + c.passed.bytes + c.pinned.bytes + c.ahead.loaded.bytes)
 }

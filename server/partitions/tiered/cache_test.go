@@ -2,15 +2,19 @@ package tiered_test
 
 import (
 	"bytes"
+	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/streams"
 )
 
 const entryBytes = 1000
@@ -78,6 +82,63 @@ func TestReplaysReadAboutWhatTheyDeliver(t *testing.T) {
 			})
 		})
 	}
+}
+
+// valuesAt returns the value of every 20th entry below end, in the cache's memory, and copies of them.
+func (n *node) valuesAt(end uint64, read func(*streams.Stream, streams.ID, streams.ID) streams.Cursor) (values, copies [][]byte) {
+	s := n.machine.State().PackedStream(0, []byte("s")).Watched(nil, streams.PackEntries)
+	for ms := uint64(2); ms < end; ms += 20 {
+		cur := read(s, streams.ID{Ms: ms, Seq: 1}, streams.MaxID)
+		cur.Next()
+		value := cur.AppendFields(nil)[1]
+		values, copies = append(values, value), append(copies, bytes.Clone(value))
+		cur.Close()
+	}
+	synctest.Wait()
+	return values, copies
+}
+
+func TestReplayReusesOnlyReleasedBlocks(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		read   func(*streams.Stream, streams.ID, streams.ID) streams.Cursor
+		reused bool
+	}{{"Range", (*streams.Stream).Range, false}, {"Borrow", (*streams.Stream).Borrow, true}} {
+		t.Run(c.name, func(t *testing.T) {
+			withNode(t, func(t *testing.T, n *node) {
+				n.addCold(t, 12_000, "1gb")
+				values, copies := n.valuesAt(2000, c.read)
+				n.replay(t, 1, 0, 1200)
+				if reused := !slices.EqualFunc(values, copies, bytes.Equal); reused != c.reused {
+					t.Errorf("the replay has reused the memory of the values: %t, want %t", reused, c.reused)
+				}
+			})
+		})
+	}
+}
+
+func TestConcurrentReplaysReadIntactEntries(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		const entries = 12_000
+		n.addCold(t, entries, "16mb")
+		s := n.machine.State().PackedStream(0, []byte("s")).Watched(nil, streams.PackEntries)
+		var readers sync.WaitGroup
+		for range 4 {
+			readers.Go(func() {
+				random, value := rand.NewChaCha8([32]byte{}), make([]byte, entryBytes/2)
+				cur := s.Borrow(streams.MinID, streams.MaxID)
+				defer cur.Close()
+				for cur.Next() {
+					_, _ = random.Read(value)
+					if string(cur.AppendFields(nil)[1]) != hex.EncodeToString(value) {
+						t.Errorf("entry %v has another value", cur.ID())
+						return
+					}
+				}
+			})
+		}
+		readers.Wait()
+	})
 }
 
 func TestLongRangeBypassesTheCache(t *testing.T) {

@@ -11,6 +11,8 @@
 //  3. Every read of a pack that is unreadable both locally and on other nodes returns an error with the file and offset. The node logs
 //     the error once.
 //  4. Bytes from another node are used only if they match the hash in the state.
+//  5. The buffer of a block is reused only after the block is evicted, and all its readers have
+//     released it. Readers are counted under the cache's lock.
 //
 // Imported by server/partitions/disk, server/partitions, server/backup/online and server/backup/offline. Its goroutines are started by Store.Run, Store.Repair
 // and Packer.Run, whose callers wait for them. Without them a Store reads and copies packs, but writes no new ones. Each

@@ -44,7 +44,7 @@ func (l location) readHedged(items []*item) {
 		select {
 		case read := <-local:
 			for i, it := range items {
-				it.opened, it.err = read[i].opened, read[i].err
+				it.opened, it.buffer, it.err = read[i].opened, read[i].buffer, read[i].err
 			}
 			return
 		case c := <-fetched:

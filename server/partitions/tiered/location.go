@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/streams"
@@ -73,7 +72,7 @@ func (l location) readCached(items []*item) (ok bool) {
 	switch _, isBlock := items[0].pack.Offset(); {
 	case !isBlock:
 	case items[0].is == streams.PackEntries:
-		ok = readRange(items, l.record.ViewCached)
+		ok = l.readRange(items, l.record.ViewCached)
 	default:
 		ok = l.record.ViewCachedIDs(func(whole []byte) { openEach(items, whole) }) == nil
 	}
@@ -95,7 +94,7 @@ func (l location) readItems(items []*item) {
 	l.store.reads.Add(1)
 	_, isBlock := items[0].pack.Offset()
 	byRange := isBlock && items[0].is == streams.PackEntries
-	if byRange && readRange(items, l.record.View) {
+	if byRange && l.readRange(items, l.record.View) {
 		return
 	}
 	whole, err := l.read(items[0].is)
@@ -103,7 +102,7 @@ func (l location) readItems(items []*item) {
 		switch {
 		case err == nil:
 			it.openFrom(whole)
-		case byRange && readRange(items[i:i+1], l.viewAnyCopy): // the damage is elsewhere in the pack
+		case byRange && l.readRange(items[i:i+1], l.viewAnyCopy): // the damage is elsewhere in the pack
 		default:
 			it.err = err
 		}
@@ -132,11 +131,13 @@ func (l location) viewAnyCopy(offset, n int64, use func([]byte)) error {
 }
 
 // readRange reads the entries of blocks from the local file, and reports whether it could.
-func readRange(items []*item, view func(offset, n int64, use func([]byte)) error) bool {
+func (l location) readRange(items []*item, view func(offset, n int64, use func([]byte)) error) bool {
 	start, last := items[0].offset, items[len(items)-1]
 	err := view(start, last.offset+last.pack.Size()-start, func(all []byte) {
 		for _, it := range items {
-			it.opened, it.err = it.pack.OpenIntact(slices.Clone(all[it.offset-start:][:it.pack.Size()]))
+			block, buffer := l.store.cache.buffers.clone(all[it.offset-start:][:it.pack.Size()])
+			it.opened, it.err = it.pack.OpenIntact(block)
+			it.buffer = buffer
 		}
 	})
 	return err == nil
