@@ -133,7 +133,7 @@ func (c *conn) service() {
 		c.abort()
 		return
 	}
-	if !c.lingering {
+	if !c.lingering && !c.loop.long.postpones(c) {
 		c.write(maxWritten)
 	}
 	if c.closed {

@@ -40,6 +40,7 @@ type loop struct {
 	conns           map[int]*conn          // by file descriptor
 	scheduled       []*conn                // connections to serve in this iteration
 	throttled       []*conn                // throttled connections with pending input; checked every tick
+	long            longWrites             // connections to serve last in this iteration
 	dead            []int                  // descriptors to close at the end of the iteration
 	unread          []byte                 // buffer for discarded input
 	reqs            []*replication.Request // requests batched for the next submit; protected by pauses.gate
@@ -194,10 +195,12 @@ func (l *loop) schedule(c *conn) {
 func (l *loop) serviceAll() bool {
 	round := l.scheduled
 	l.scheduled = nil
+	l.long.open = len(round) > 1
 	for _, c := range round {
 		c.scheduled = false
 		c.service()
 	}
+	l.long.service()
 	if l.scheduled == nil {
 		l.scheduled = round[:0]
 	}
