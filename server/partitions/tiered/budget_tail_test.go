@@ -34,11 +34,11 @@ func (n *node) addSteadily(mib, streams int, options string) {
 func TestAutoKeepsOnlyATail(t *testing.T) {
 	for _, c := range []struct {
 		setting string
-		older   uint32
+		older   bool
 		packs   bool
-	}{{"auto", 0, true}, {"auto", 1, false}, {"100mb", 0, false}, {"all", 0, false}} {
+	}{{"auto", false, true}, {"auto", true, false}, {"100mb", false, false}, {"all", false, false}} {
 		withLargeNode(t, c.setting, func(t *testing.T, n *node) {
-			n.levelsBehind.Store(c.older)
+			n.beforeTail.Store(c.older)
 			n.addSteadily(48, 1, "")
 			if sums := n.replica.Sums(); (sums.Recent <= tiered.TailBytes) != c.packs || (sums.Packs > 0) != c.packs {
 				t.Errorf("%+v: %+v", c, sums)
@@ -89,11 +89,11 @@ func TestStreamsThatAreWrittenInTurnGetFewerBlocks(t *testing.T) {
 
 func TestUpgradeDoesNotDelayWrites(t *testing.T) {
 	withLargeNode(t, "auto", func(t *testing.T, n *node) {
-		n.levelsBehind.Store(1)
+		n.beforeTail.Store(true)
 		n.addSteadily(200, 1, "")
 		n.writeDelay.Store(int64(100 * time.Millisecond))
 		defer time.Sleep(time.Minute) // for the last write
-		n.levelsBehind.Store(0)
+		n.beforeTail.Store(false)
 		for began := time.Now(); n.Used() > tiered.TailBytes; time.Sleep(10 * time.Millisecond) {
 			if n.prefetched("XADD s0 * f v").Load != nil || n.store.Overfull() || time.Since(began) > time.Minute {
 				t.Fatalf("after %v, %d bytes are in memory, and %d are queued", time.Since(began), n.Used(), n.store.Unwritten())

@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
@@ -43,8 +44,8 @@ type node struct {
 	replica   *tiered.Replica
 	packer    *tiered.Packer
 
-	levelsBehind atomic.Uint32 // as reported to the packer
-	writeDelay   atomic.Int64  // of each write to the disk
+	beforeTail atomic.Bool  // the packer is told of a level below feature.SmallTail
+	writeDelay atomic.Int64 // of each write to the disk
 }
 
 func (n *node) apply(request commands.Request) (reply []byte, err error) {
@@ -106,7 +107,10 @@ func (n *node) LogReserve(*config.Config) int64       { return n.reserve }
 func (n *node) Reachable() []uint64                   { return n.peers }
 
 func (n *node) Levels() (lowest, highest uint32) {
-	return table.Level() - n.levelsBehind.Load(), table.Level()
+	if n.beforeTail.Load() {
+		return feature.SmallTail - 1, table.Level()
+	}
+	return table.Level(), table.Level()
 }
 
 func (n *node) Commands() (v *commands.View) {
