@@ -1,13 +1,10 @@
 package commands
 
 import (
-	"bytes"
 	"math"
-	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/state/topic"
 )
 
 // Wake describes the elements that a command may add to keys. A command that is blocked on those keys is retried right after it, in
@@ -49,34 +46,6 @@ func (m *Machine) Wakes(r Request, to []blocking.Wake) []blocking.Wake {
 		}
 	}
 	return to
-}
-
-// ignoresWaiters has the commands whose effect and reply are the same before and after the clients
-// that are blocked on a stream are served.
-var ignoresWaiters = []string{"xack", "xq.ack", "xlen", "xrange", "xrevrange", "xread", "expire", "pexpire", "expireat", "pexpireat"}
-
-// Observes reports whether it matters to a command if the clients that are blocked on the keys are
-// served before it or after it. Commands that add elements do not count: those serve clients too.
-func (c *Command) Observes(db int, args [][]byte, keys []blocking.Key) bool {
-	if len(c.Keys) == 0 {
-		return c.Spread != nil || c.ScansSlots()
-	}
-	var fed [][]byte
-	if c.Wakes != nil {
-		fed = c.Wakes(args).Keys
-	}
-	var few [4]Key
-	for _, k := range c.appendKeys(few[:0], args, false) {
-		name := args[k.Index]
-		isServed := func(key blocking.Key) bool {
-			return key.DB == db && topic.NameOf(key.Name) == string(topic.NameOf(name))
-		}
-		isFed := slices.ContainsFunc(fed, func(to []byte) bool { return bytes.Equal(to, name) })
-		if !isFed && slices.ContainsFunc(keys, isServed) {
-			return !slices.Contains(ignoresWaiters, c.Name)
-		}
-	}
-	return false
 }
 
 // keepsElements reports whether elements of the given type that are added to a key are guaranteed to be visible to the next command.

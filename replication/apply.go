@@ -135,6 +135,7 @@ type application struct {
 	p       *Partition
 	notes   *notifier
 	exec    *Request // the running transaction, or nil
+	pieces  pieceProgress
 	began   time.Time
 	time    int64
 	index   uint64

@@ -34,6 +34,7 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 		}
 		switch r := reqs[i]; {
 		case a.skips(r):
+		case r.Exec != nil && r.logged() && !a.pieces.begin(r):
 		case a.p.state.misrouted(r) && a.exec == nil:
 			a.returnMisrouted(r)
 		case a.exec != nil && r.Step.Has(Stops):
@@ -126,6 +127,10 @@ func (a *application) log(r *Request) *blocking.Wait {
 
 // runPiggybacked runs a read that is part of a batch, at its position among the logged requests.
 func (a *application) runPiggybacked(r *Request) {
+	if r.override == inPieces {
+		a.answerPieces(r)
+		return
+	}
 	if r.Exec != nil {
 		a.p.reader.readExec(r, a.time, true, a.notes)
 		return
@@ -215,12 +220,13 @@ func (a *application) runExec(r *Request) {
 		}
 		return
 	}
-	begin := len(a.notes.list)
+	begin, planned := len(a.notes.list), len(r.Exec)
 	a.exec = r
 	for i := 0; i < len(r.Exec); {
 		i = a.runFrom(r.Exec, i)
 	}
 	a.exec = nil
+	a.pieces = pieceProgress{commands: a.pieces.commands + len(r.Exec), complete: len(r.Exec) == planned}
 	reply := wire.AppendSimple(a.p.applier.scratch.reply[:0], "OK")
 	a.keep(r, Ran, reply)
 	a.notes.answerExec(r.To, begin, reply)

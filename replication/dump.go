@@ -162,6 +162,9 @@ func AppendWords(b []byte, args [][]byte) []byte {
 func appendDump(b []byte, r *entry.Request) []byte {
 	if r.Transaction != nil {
 		b = append(b, " transaction"...)
+		if r.Transaction.Continues {
+			b = append(b, ", if the previous one has run to its end"...)
+		}
 		for _, wt := range r.Transaction.Watch {
 			b = append(b, fmt.Sprintf(", db %d ", wt.DB)...)
 			b = appendWord(b, wt.Key)

@@ -410,15 +410,8 @@ func (p *proposer) reserveFor(b *batch, r *Request) {
 	}
 	p.wakes = p.state.wakes(r, p.wakes[:0])
 	for _, wake := range p.wakes {
-		p.reserveWoken(b, wake)
+		b.reqs = append(b.reqs, p.waits.allowed(p.waits.reserveFor(wake))...)
 	}
-}
-
-// reserveWoken appends the blocked requests that wake may serve, and reports whether there are any.
-func (p *proposer) reserveWoken(b *batch, wake blocking.Wake) bool {
-	woken := p.waits.allowed(p.waits.reserveFor(wake))
-	b.reqs = append(b.reqs, woken...)
-	return len(woken) > 0
 }
 
 // takeBack requeues the requests of a standalone node's newest entry, which was not written to the log.
@@ -435,7 +428,11 @@ func (p *proposer) takeBack() {
 			p.woken = append(p.woken, r)
 		case r.Kind == Internal:
 			p.internal = append(p.internal, r)
+		case r.isPiece():
 		default:
+			if r.override == inPieces {
+				r.override = asItIs
+			}
 			reqs = append(reqs, r)
 			p.queue.done(-r.size())
 		}

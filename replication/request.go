@@ -142,12 +142,14 @@ const (
 	// toLog marks a read that found a key past its deadline. It is logged, and its position in the log decides whether the key has
 	// expired.
 	toLog
+	// inPieces marks a sequence whose commands are logged as several transactions.
+	inPieces
 )
 
 // logged reports whether the request is currently expected to be logged.
 func (r *Request) logged() bool {
 	if r.Kind == Change || r.Kind == Internal {
-		return r.override != toRead
+		return r.override == asItIs
 	}
 	return r.override == toLog
 }

@@ -26,7 +26,7 @@ func appendLogged(b []byte, reqs []*Request, inside bool) []byte {
 			b = e.AppendTo(b)
 			continue
 		}
-		e.Transaction = &entry.Transaction{Watch: r.Watch, Commands: uint64(countLogged(r.Exec))}
+		e.Transaction = &entry.Transaction{Watch: r.Watch, Commands: uint64(countLogged(r.Exec)), Continues: r.Step.Has(continues)}
 		b = appendLogged(e.AppendTo(b), r.Exec, true)
 	}
 	return b
@@ -83,6 +83,9 @@ func decodeRequest(reqs []*Request, from *entry.Batch) ([]*Request, error) {
 	}
 	if e.Transaction == nil {
 		return reqs, nil
+	}
+	if e.Transaction.Continues {
+		r.Step = continues
 	}
 	r.Watch, r.Exec = e.Transaction.Watch, []*Request{}
 	for range e.Transaction.Commands {

@@ -2,10 +2,8 @@ package replication
 
 import (
 	"iter"
-	"slices"
 
 	"github.com/millrace-io/millrace/internal/broken"
-	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -31,6 +29,9 @@ const (
 	// Detaches marks a single command that may be answered after the sequence: a long read, or a
 	// group's read that takes several log entries. That needs a replica on the client's node.
 	Detaches
+
+	// continues marks a piece of a sequence, other than the first. It is logged: see sequence_waiters.go.
+	continues
 )
 
 // Has reports whether s has any of the given flags.
@@ -101,7 +102,7 @@ func (a *application) runUnlessBlocked(r *Request) bool {
 
 // detach makes a command that waits independent of its sequence.
 func (r *Request) detach(from *Request) {
-	r.InExec, r.Step = false, 0
+	r.InExec = false
 	r.SlotsVersion, r.RouteState = from.SlotsVersion, from.RouteState
 }
 
@@ -113,27 +114,4 @@ func (re *reader) readSequence(r *Request, timeMs int64, piggybacked bool, notes
 		return r.Kind != Change && re.readUnit(unit, r.To, timeMs, piggybacked, notes)
 	})
 	notes.answerExec(r.To, begin, wire.AppendSimple(nil, "OK"))
-}
-
-// reserveForSequence is reserveFor for a sequence. Blocked clients are served after it, but in Redis
-// after each command. So the sequence ends before a unit that could tell the difference.
-func (p *proposer) reserveForSequence(b *batch, r *Request) {
-	var served []blocking.Key
-	r.KeepWhile(func(unit []*Request) bool {
-		if p.state.observes(unit, served) {
-			return false
-		}
-		p.wakes = p.state.wakesOfAll(unit, p.wakes[:0])
-		for _, wake := range p.wakes {
-			if p.reserveWoken(b, wake) && !slices.Contains(served, wake.Key) {
-				served = append(served, wake.Key)
-			}
-		}
-		return true
-	})
-}
-
-// observes reports whether it matters to any of the commands when the waiters of keys are served.
-func (s *state) observes(commands []*Request, keys []blocking.Key) bool {
-	return len(keys) > 0 && slices.ContainsFunc(commands, func(c *Request) bool { return s.keyed.Observes(c, keys) })
 }

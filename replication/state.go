@@ -222,22 +222,15 @@ func (s *state) prefetch(reqs []*Request) {
 
 // wakes appends the wakeups that a request may cause. The caller must not hold the lock.
 func (s *state) wakes(r *Request, to []blocking.Wake) []blocking.Wake {
-	if r.Exec != nil || s.keyed == nil {
-		return s.wakesOfAll(r.Exec, to)
-	}
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.keyed.Wakes(r, to)
-}
-
-// wakesOfAll is wakes for the commands of a transaction.
-func (s *state) wakesOfAll(commands []*Request, to []blocking.Wake) []blocking.Wake {
 	if s.keyed == nil {
 		return to
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	for _, c := range commands {
+	if r.Exec == nil {
+		return s.keyed.Wakes(r, to)
+	}
+	for _, c := range r.Exec {
 		to = s.keyed.Wakes(c, to)
 	}
 	for i := range to {

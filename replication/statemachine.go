@@ -40,9 +40,9 @@ type Keyed interface {
 	Quiet(r *Request, timeMs int64) bool
 	// Wakes appends the wakeups that a request may cause once it is logged, so that waiters can be served in the same log entry.
 	Wakes(r *Request, to []blocking.Wake) []blocking.Wake
-	// Observes reports whether it matters to a request if the waiters of the keys are served before it
-	// or after it. It must not use the state.
-	Observes(r *Request, keys []blocking.Key) bool
+	// Observes reports whether it matters to a request, or to the waiters for some data, which of them
+	// runs first.
+	Observes(r *Request, data []blocking.Wake) bool
 	// Has returns how many elements are available to pop at a key.
 	Has(k blocking.Key) blocking.Wake
 }

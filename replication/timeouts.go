@@ -100,6 +100,7 @@ func (tm *timeouts) giveUp(reqs []*Request, readErr error) {
 	changes := 0
 	for _, r := range reqs {
 		switch {
+		case r.isPiece(): // its sequence is among reqs
 		case !r.Woken && tm.p.readIndexer.isLocal(r):
 			tm.p.readIndexer.readSoon(r)
 		case r.isReadOnly():

@@ -137,7 +137,7 @@ func (w *waits) add(r *Request, want *blocking.Wait) {
 	if want.Args != nil {
 		wt.again.Args, wt.again.bytes = want.Args, 0
 	}
-	wt.again.waiter, wt.again.Woken = wt, true
+	wt.again.waiter, wt.again.Woken, wt.again.Step = wt, true, 0
 	if r.Kind == Ask || r.override == toRead {
 		wt.again.log()
 	}
@@ -167,6 +167,14 @@ func (w *waits) everyKey() []blocking.Signal {
 	defer w.mu.Unlock()
 	keys := w.registry.AppendKeys(nil)
 	return append(blocking.Signals(keys, blocking.Scope{}), blocking.Signals(keys, blocking.ForJobs(blocking.AllJobs()))...)
+}
+
+// queuedFor reports whether any request is queued for a key, and whether any of them is a read, which
+// is never reserved.
+func (w *waits) queuedFor(k blocking.Key) (queued, reads bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.registry.Queued(k)
 }
 
 // reserveFor selects the blocked requests that the data described by wake may serve. It marks them as in flight, and returns their

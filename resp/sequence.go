@@ -44,8 +44,11 @@ func (m member) Fill(o replication.Outcome, reply []byte) {
 		return
 	}
 	m.state, m.reply = slotRan, m.reply[:0]
+	if o == replication.Dropped {
+		s.replies.abort()
+	}
 	s.replies.noteSize(len(reply))
-	if s.replies.gather(len(reply)) {
+	if s.replies.gather(len(reply)) || commands.IsError(reply) { // even a lost client's command may need a retry
 		m.reply = append(m.reply, reply...)
 	}
 	s.mu.Unlock()
@@ -89,6 +92,7 @@ func (q *sequence) answer() {
 		sl.awaitReply()
 	}
 	s.mu.Lock()
+	s.replies.endGather() // a long read may have ended meanwhile
 	if q.outcome == replication.Dropped {
 		s.replies.abort()
 	}
@@ -155,7 +159,7 @@ func (q *sequence) answerSingle(sl *slot) bool {
 	s.mu.Lock()
 	ran := sl.state == slotRan
 	s.mu.Unlock()
-	if !ran || len(sl.reply) == 0 || commands.IsError(sl.reply) {
+	if !ran || commands.IsError(sl.reply) {
 		return false
 	}
 	s.fresh.answer(sl, sl.filter.Apply(sl.reply))
@@ -171,7 +175,7 @@ func (sl *slot) awaitReply() {
 	s.mu.Unlock()
 	if ran {
 		sl.req.InExec, sl.req.Step = sl.req.Step.Has(replication.Stops), 0 // a retry must not block
-		sl.Fill(outcomeOf(reply), reply)
+		sl.Fill(replication.Ran, reply)
 	}
 }
 

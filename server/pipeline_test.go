@@ -2,7 +2,10 @@ package server
 
 import (
 	"fmt"
+	"io"
 	"net"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -81,6 +84,7 @@ func TestPipelineLargerThanTheReadBufferIsNotCutInATransaction(t *testing.T) {
 }
 
 func TestForwardedPipelineSharesItsRoundsAndStopsAtABlockedCommand(t *testing.T) {
+	t.Parallel()
 	tr := apart(t)
 	for i := range tr.nodes {
 		c, other := tr.dial(i), tr.dial((i+1)%3)
@@ -112,20 +116,22 @@ func TestTransactionsShareSyncsWithoutRaisingTheLevel(t *testing.T) {
 }
 
 func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
+	const entries = 60_000
 	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
-		must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *client) {
-			c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
-			c.must(t, "XQ.SET s GROUP g FILTER f wanted")
-			must.OK(t, c.Send(
-				[]string{"MULTI"},
-				[]string{"EVAL", "for i = 1, 100000 do redis.call('xadd', 's', i, 'f', 'v') end", "1", "s"},
-				strings.Fields("XADD s 200000-1 f wanted"),
-				[]string{"EXEC"},
-				strings.Fields("XREADGROUP GROUP g c STREAMS s >"),
-				strings.Fields("XLEN s"),
-			))
-			wantReply(t, c.replies(t, 6)[4:], "[[[s [[200000-1 [f wanted]]]]] 100001]")
-		}))
+		for _, create := range []string{"PING", "XQ.TOPIC s SHARDS 1"} {
+			must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *client) {
+				c.exchange(t, create, "XGROUP CREATE s g 0 MKSTREAM", "XQ.SET s GROUP g FILTER f wanted")
+				for range entries / 1000 {
+					c.exchange(t, slices.Repeat([]string{"XADD s * f v"}, 1000)...)
+				}
+				c.must(t, "XGROUP SETID s g 0")
+				replies := c.exchange(t, linesOf("MULTI; XADD s * f wanted; EXEC; XREADGROUP GROUP g c STREAMS s >; XADD s * f v")...)
+				if !strings.Contains(fmt.Sprint(replies[3]), "wanted") {
+					t.Errorf("level %d, %s: got %v, want the entry", level, create, replies[3])
+				}
+				wantReply(t, c.must(t, "XLEN s"), fmt.Sprint(entries+2))
+			}))
+		}
 	}
 }
 
@@ -182,19 +188,100 @@ func TestCommandsAfterABlockedOneAreCheckedAndCountedWhenTheyRun(t *testing.T) {
 	wantReply(t, c.replies(t, 4), "[[l a] [l b] NOPERM User ann has no permissions to run the 'incr' command OK]")
 }
 
-func TestBlockedClientIsServedBeforeALaterCommandOfThePipeline(t *testing.T) {
-	p := start(t, newDisk())
-	c, waiter := dial(t, p), dial(t, p)
-	must.OK(t, waiter.send("BLPOP l 0"))
-	p.blocked(t, 1)
-	c.wantReplies(t, "MULTI; RPUSH l a; EXEC; LPOP l", "[OK QUEUED [1] <nil>]")
-	wantReply(t, next(t, waiter), "[l a]")
+// blockOn sends each command on a connection of its own, and waits until it blocks.
+func blockOn(t *testing.T, p *process, commands ...string) (waiters []*client) {
+	for i, command := range commands {
+		waiters = append(waiters, dial(t, p))
+		must.OK(t, waiters[i].send(command))
+		p.blocked(t, i+1)
+	}
+	return waiters
+}
 
+func TestBlockedClientIsServedBeforeALaterCommandOfThePipeline(t *testing.T) {
+	const push, add = "MULTI; RPUSH l a; EXEC; ", "MULTI; XADD s MAXLEN 1 1-1 f v; EXEC; "
+	const readGroup, first = "XREADGROUP GROUP g w BLOCK 0 STREAMS s >", "[[s [[1-1 [f v]]]]]"
+	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
+		disk := newDisk()
+		must.OK(t, live(t, disk, commandstest.TableAt(level), func(*client) {}))
+		p := start(t, disk, inPartitions(3))
+		c := dial(t, p)
+		for _, row := range []struct{ blocked, pipeline, replies, served string }{
+			{"BLPOP l 0", push + "LPOP l", "[1] <nil>", "[l a]"},
+			{"BLPOP l 0", push + "LPUSH l b; LLEN l", "[1] 1 1", "[l a]"},
+			{"BLPOP l 0", push + "EXPIRE l 0", "[1] 0", "[l a]"},
+			{"BLPOP l 0", push + "EVAL return(redis.call('lpop',KEYS[1])) 1 l", "[1] <nil>", "[l a]"},
+			{"BLPOP l 0; BLPOP l 0", push + "RPUSH l b; RPUSH l c; BLPOP l 0", "[1] 1 1 [l c]", "[l a] [l b]"},
+			{"BLPOP l 0", "MULTI; EVAL return(redis.call('rpush',KEYS[1],'a')) 1 l; EXEC; LPOP l", "[1] <nil>", "[l a]"},
+			{readGroup, add + "XREADGROUP GROUP g c STREAMS s >", "[1-1] <nil>", first},
+			{readGroup, add + "XADD s MAXLEN 1 2-1 f v", "[1-1] 2-1", first},
+			{"XREAD BLOCK 0 STREAMS s $", add + "DEL s", "[1-1] 1", first},
+		} {
+			c.exchange(t, "DEL l s", "XGROUP CREATE s g 0 MKSTREAM")
+			waiters := blockOn(t, p, linesOf(row.blocked)...)
+			c.wantReplies(t, row.pipeline, "[OK QUEUED "+row.replies+"]")
+			var served []any
+			for _, w := range waiters {
+				served = append(served, next(t, w))
+			}
+			wantReply(t, served, "["+row.served+"]")
+		}
+	}
+}
+
+func TestPipelineThatWakesClientsSharesItsSyncsAndReplaysAlike(t *testing.T) {
+	disk := newDisk()
+	p := start(t, disk)
+	c := dial(t, p)
 	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
-	must.OK(t, waiter.send("XREADGROUP GROUP g w BLOCK 0 STREAMS s >"))
-	p.blocked(t, 1)
-	c.wantReplies(t, "MULTI; XADD s 1-1 f v; EXEC; XREADGROUP GROUP g c STREAMS s >", "[OK QUEUED [1-1] <nil>]")
-	wantReply(t, next(t, waiter), "[[s [[1-1 [f v]]]]]")
+	for unit, blocked := range map[string]string{
+		"MULTI; SADD queues l; LPUSH l x; EXEC; LLEN l":          "BRPOP l 0",
+		"MULTI; XADD s MAXLEN ~ 9000 * f v; EXPIRE s 9000; EXEC": "XREADGROUP GROUP g w BLOCK 0 STREAMS s >",
+		"MULTI; XADD t * f v; XTRIM t MAXLEN 9000; EXEC":         "XREAD BLOCK 0 STREAMS t $",
+	} {
+		blockOn(t, p, slices.Repeat([]string{blocked}, 20)...)
+		wantSharedRounds(t, c, p, unit)
+		p.blocked(t, 0)
+	}
+	waiters := blockOn(t, p, "BLPOP a 0", "BLPOP b 0", "BLPOP c 0")
+	must.OK(t, c.send(linesOf("MULTI; RPUSH a 1; EXEC; BLPOP a 0; RPUSH b 2; RPUSH c 3; INCR n")...))
+	wantReply(t, next(t, waiters[0]), "[a 1]")
+	p.blocked(t, 3)
+	dial(t, p).wantReplies(t, "GET n; RPUSH a 4", "[<nil> 1]")
+	wantReply(t, c.replies(t, 7), "[OK QUEUED [1] [a 4] 1 1 1]")
+	wantReply(t, []any{next(t, waiters[1]), next(t, waiters[2])}, "[[b 2] [c 3]]")
+	hash, _ := p.hash()
+	sameAfterReplay(t, disk, hash)
+}
+
+func TestWholePipelineOfALostClientRuns(t *testing.T) {
+	dir, err := os.MkdirTemp("", "lost") // the path of a Unix socket must be short
+	must.OK(t, err)
+	defer os.RemoveAll(dir)
+	for _, listener := range []config.Listener{config.ListenerAuto, config.ListenerRedcon} {
+		socket := filepath.Join(dir, string(listener))
+		p := start(t, newDisk(), func(c *config.Config) { c.Listener, c.UnixSocket = listener, socket })
+		conn, err := net.Dial("unix", socket) // the server has all input once the write returns
+		must.OK(t, err)
+		must.OK(t, newClient(conn).send(slices.Repeat(linesOf("MULTI; INCR a; EXEC; INCR b"), 1000)...))
+		must.OK(t, conn.Close())
+		c := dial(t, p)
+		waittest.Until(t, "all commands have run", func() bool { return fmt.Sprint(c.must(t, "MGET a b")) == "[1000 1000]" })
+	}
+}
+
+func TestConnectionClosesAfterAPipelineWithColdReads(t *testing.T) {
+	c := dial(t, start(t, newDisk(), onePartition))
+	addEntries(t, c, "s", 1, 2000)
+	c.exchange(t, "DEBUG PACK", "SAVE")
+	var lines []string
+	for i := range pipelineUnits {
+		lines = append(lines, "MULTI", "INCR n", "EXEC", fmt.Sprintf("XRANGE s %d + COUNT 1", 20*i))
+	}
+	must.OK(t, firstError(c.exchange(t, append(lines, "QUIT")...)))
+	if _, err := c.receive(); err != io.EOF {
+		t.Errorf("got %v after QUIT, want the end of the connection", err)
+	}
 }
 
 func TestTransactionOnAnUnknownTopicIsNotOvertaken(t *testing.T) {

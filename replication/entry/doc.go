@@ -19,8 +19,8 @@
 // routed (omitted if 0), 64 forwarded by a node without a replica. A batch of kind 'A' depends on another partition. An entry with
 // time 0 has no batches. The log checksums each entry, so this format has no checksum.
 //
-// From feature level 7 on, a command in a transaction can have the flag 128. It runs as outside a transaction. If it would block,
-// the transaction ends before it.
+// The flag 128 needs feature level 7. A command in a transaction that has it runs as outside a transaction; if it would block, the
+// transaction ends before it. A transaction that has it runs only if the previous transaction of its batch has run to its end.
 //
 // Format 3 is used once the partition's clock has been stepped, which needs feature level 6. So does the note of a transaction.
 //

@@ -102,11 +102,14 @@ func notedTransaction() []batch {
 	}}}
 }
 
-// stoppingTransaction has a command before which its transaction may end.
+// stoppingTransaction has a command before which its transaction may end, and a transaction that depends on that.
 func stoppingTransaction() []batch {
 	return []batch{{origin: entry.Origin{Node: 3, Boot: 2}, number: 5, reqs: []entry.Request{
 		{Transaction: &entry.Transaction{Commands: 2}},
 		{Args: args("BLPOP", "l", "0"), Stops: true},
+		{Args: args("RPUSH", "m", "x")},
+		{Args: args("BLPOP", "m", "0"), Woken: true},
+		{Transaction: &entry.Transaction{Commands: 1, Continues: true}},
 		{Args: args("DEL", "s")},
 	}}}
 }

@@ -38,6 +38,8 @@ func (f *Forwarded) numbers() [4]*uint64 {
 type Transaction struct {
 	Watch    []Watched
 	Commands uint64
+	// Continues is set if the transaction runs only if the previous one in its batch has run to its end.
+	Continues bool
 }
 
 // Watched is a watched key and the version that the client saw: the log position of the key's last change, or zero if the key did not
@@ -58,7 +60,7 @@ const (
 	flagNote      // Request.Note follows the arguments; from feature level 2 on
 	flagSlots     // the slot assignment version follows the flags; from feature level 3 on
 	flagForwarded // a Forwarded follows the slot assignment version; from feature level 3 on
-	flagStops     // from feature level 7 on
+	flagSequence  // Stops or Transaction.Continues; from feature level 7 on
 )
 
 func (r *Request) flags() (flags byte) {
@@ -83,8 +85,8 @@ func (r *Request) flags() (flags byte) {
 	if r.Forwarded != nil {
 		flags |= flagForwarded
 	}
-	if r.Stops {
-		flags |= flagStops
+	if r.Stops || r.Transaction != nil && r.Transaction.Continues {
+		flags |= flagSequence
 	}
 	return flags
 }
@@ -159,7 +161,7 @@ func (r *Request) read(from *fields) error {
 	flags := (*from)[0]
 	*from = (*from)[1:]
 	r.RESP3, r.Woken, r.Internal = flags&flagRESP3 != 0, flags&flagWoken != 0, flags&flagInternal != 0
-	r.Stops = flags&flagStops != 0
+	r.Stops = flags&(flagSequence|flagTransaction) == flagSequence
 	r.Slots, r.Forwarded, r.DB, r.Args, r.Note, r.Transaction = 0, nil, 0, r.Args[:0], nil, nil
 	if flags&(flagSlots|flagForwarded) != 0 {
 		if err := r.readRouting(from, flags); err != nil {
@@ -168,7 +170,7 @@ func (r *Request) read(from *fields) error {
 	}
 	var err error
 	if flags&flagTransaction != 0 {
-		r.Transaction = new(Transaction)
+		r.Transaction = &Transaction{Continues: flags&flagSequence != 0}
 		err = r.Transaction.read(from)
 	} else {
 		err = r.readCommand(from)

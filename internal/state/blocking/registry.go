@@ -135,6 +135,12 @@ func (r *Registry) Len() int { return r.count }
 // Keys returns the number of keys with a queued waiter.
 func (r *Registry) Keys() int { return len(r.queues) }
 
+// Queued reports whether any waiter is queued for a key, and whether any of them is shared.
+func (r *Registry) Queued(k Key) (queued, shared bool) {
+	q := r.queues[k]
+	return q != nil, q != nil && !q.shared.empty()
+}
+
 // KeysOfGroups returns the number of keys with a queued consumer group waiter.
 func (r *Registry) KeysOfGroups() (n int) {
 	for _, l := range r.queues {

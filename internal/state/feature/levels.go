@@ -97,5 +97,5 @@ const (
 	JobRecords      = 6 // Work queues record the errors, progress and outcomes of jobs, and jobs can be canceled.
 	ColdTrimmed     = 6 // A shard records the last cold entry that it has trimmed, not the ID below the next entry.
 
-	Sequences = 7 // A logged transaction can end before a command that would block.
+	Sequences = 7 // A logged transaction can end before a command that would block, and can depend on the previous one.
 )

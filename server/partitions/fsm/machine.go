@@ -169,9 +169,8 @@ func (m Machine) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wa
 	return m.Commands.Wakes(RequestOf(r), to)
 }
 
-func (m Machine) Observes(r *replication.Request, keys []blocking.Key) bool {
-	cmd, _ := r.Op.(*commands.Command)
-	return cmd.Observes(r.DB, r.Args, keys)
+func (m Machine) Observes(r *replication.Request, data []blocking.Wake) bool {
+	return m.Commands.Observes(RequestOf(r), data)
 }
 
 func (m Machine) Has(k blocking.Key) blocking.Wake { return m.Commands.Has(k) }

@@ -140,8 +140,9 @@ func (cl *Client) Submit(reqs []*replication.Request) {
 		return
 	}
 	for _, r := range reqs {
-		if r.Sequence {
-			keepForwardable(r)
+		if r.Sequence && !keepForwardable(r) {
+			go cl.returnSequence(r)
+			continue
 		}
 		cl.last++
 		c := &call{r: r, number: cl.last, bytes: sizeOf(r), since: now}

@@ -1,0 +1,69 @@
+package commands
+
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// maxUnserved is the most entries that one connection adds to a stream before its waiters are served.
+const maxUnserved = 1024
+
+// Observes reports whether it matters which runs first: a command, or the clients that are blocked
+// for data that was just added. It has the same concurrency rules as Read.
+func (m *Machine) Observes(r Request, data []blocking.Wake) bool {
+	cmd := r.Command
+	if len(cmd.Keys) == 0 {
+		return cmd.SpansPartitions() || cmd.ScansSlots()
+	}
+	var few [4]Key
+	for _, k := range cmd.appendKeys(few[:0], r.Args, false) {
+		name := r.Args[k.Index]
+		affects := func(w blocking.Wake) bool {
+			return w.Key.DB == r.DBIndex && topic.NameOf(w.Key.Name) == string(topic.NameOf(name)) &&
+				(w.Kind != blocking.Streams || !m.ignoresNewEntries(r, name))
+		}
+		if slices.ContainsFunc(data, affects) {
+			return true
+		}
+	}
+	return false
+}
+
+// ignoresNewEntries reports whether a command neither deletes the newest entries of a stream, nor
+// depends on their delivery.
+func (m *Machine) ignoresNewEntries(r Request, name []byte) bool {
+	key, _ := m.state.DB(r.DBIndex).Get(name, m.time)
+	switch r.Command.Name {
+	case "xack", "xq.ack", "xlen", "xrange", "xrevrange", "xread":
+		return true
+	case "expire", "pexpire":
+		ttl, _ := ParseInt(r.Args[2])
+		return ttl > 0
+	case "xadd":
+		o, _ := parseAdd(r.Args)
+		return keepsNewEntries(streamOf(key), o.Trim)
+	case "xtrim":
+		o, _ := parseTrim(r.Args)
+		return keepsNewEntries(streamOf(key), o.Trim)
+	}
+	return false
+}
+
+// keepsNewEntries reports whether the entries that are about to be added to a stream survive a trim,
+// and the stream's retention. s may be nil.
+func keepsNewEntries(s *keyspace.StreamValue, trim streams.Trim) bool {
+	switch {
+	case trim.Kind == streams.TrimMaxLen && trim.MaxLen < maxUnserved:
+		return false
+	case s == nil:
+		return trim.Kind != streams.TrimMinID
+	case trim.Kind == streams.TrimMinID && s.LastID().Less(trim.MinID):
+		return false
+	}
+	r := s.Retention()
+	return r == nil || r.Acked || (r.MaxLen < 0 || r.MaxLen >= maxUnserved) && r.MaxBytes < 0
+}
