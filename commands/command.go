@@ -104,8 +104,8 @@ const (
 	// UsesFieldsets marks the HIMPORT subcommands, which either modify the field lists that the connection has prepared (Fieldsets) or
 	// need one of them in Request.Note.
 	UsesFieldsets
-	// Stateless marks a command of class Own or Barrier that changes nothing, and whose immediate reply
-	// does not depend on keys. It may run after later commands on keys.
+	// Stateless marks a command of class Own or Barrier that has no effect on other commands unless keys
+	// are watched, and whose immediate reply does not depend on keys. It may run after later commands.
 	Stateless
 	// Probes marks a blocking read that implements Request.Stops.
 	Probes
@@ -281,8 +281,8 @@ func (c *Command) Has(t Traits) bool { return c.Traits&t != 0 }
 // NeedsPartition reports whether the command runs on a partition's state, rather than in its session.
 func (c *Command) NeedsPartition() bool { return c.Class == Log || c.Class == Read }
 
-// SpansPartitions reports whether the command has no keys, and runs in all partitions.
-func (c *Command) SpansPartitions() bool { return c.Spread != nil && len(c.Keys) == 0 }
+// SpansPartitions reports whether the command needs a partition but has no keys, like DBSIZE or SCAN.
+func (c *Command) SpansPartitions() bool { return len(c.Keys) == 0 && c.NeedsPartition() }
 
 // MayHoldConnection reports whether later commands of a connection may have to wait for the reply to
 // the command, or to the transaction that it begins.

@@ -16,8 +16,8 @@ const maxUnserved = 1024
 // for data that was just added. It has the same concurrency rules as Read.
 func (m *Machine) Observes(r Request, data []blocking.Wake) bool {
 	cmd := r.Command
-	if len(cmd.Keys) == 0 {
-		return cmd.SpansPartitions() || cmd.ScansSlots()
+	if cmd.SpansPartitions() {
+		return true
 	}
 	var few [4]Key
 	for _, k := range cmd.appendKeys(few[:0], r.Args, false) {
@@ -31,6 +31,31 @@ func (m *Machine) Observes(r Request, data []blocking.Wake) bool {
 		}
 	}
 	return false
+}
+
+// Affects appends the keys whose blocked clients a command may serve or fail, whether or not Wakes
+// predicts that. all is set if these may be any keys. It has the same concurrency rules as Read.
+func (m *Machine) Affects(r Request, to []blocking.Wake) (_ []blocking.Wake, all bool) {
+	switch cmd := r.Command; {
+	case cmd.Class != Log || cmd.Name == "xreadgroup" || cmd.Name == SpanRead:
+		return to, false
+	case cmd.SpansPartitions(), cmd.Name == "move", cmd.Name == "copy":
+		return to, cmd.Flags&Write != 0
+	}
+	var few [4]Key
+	for _, k := range r.Command.appendKeys(few[:0], r.Args, false) {
+		if name := r.Args[k.Index]; !m.ignoresNewEntries(r, name) {
+			to = append(to, blocking.Wake{Key: blocking.Key{DB: r.DBIndex, Name: string(topic.NameOf(name))}, Kind: m.kindOf(r.DBIndex, name)})
+		}
+	}
+	return to, false
+}
+
+func (m *Machine) kindOf(db int, name []byte) blocking.Kind {
+	if key, _ := m.state.DB(db).Get(name, m.time); key != nil {
+		return kindToWait(key.Kind())
+	}
+	return blocking.AnyKind
 }
 
 // ignoresNewEntries reports whether a command neither deletes the newest entries of a stream, nor

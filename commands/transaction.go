@@ -108,7 +108,7 @@ var unwatch = Command{
 	Summary: "Forgets about watched keys of a transaction.",
 	Since:   "2.2.0", Group: "transactions", Complexity: "O(1)",
 	Arity: 1, Flags: transactionFlags, Categories: CatFast | CatTransaction,
-	Class: Own,
+	Class: Own, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		c.Session.Unwatch()
 		c.Out = wire.AppendSimple(c.Out, "OK")

@@ -219,6 +219,10 @@ func (l *lists) Quiet(r *replication.Request, now int64) bool {
 const popped blocking.Kind = 1
 
 // Wakes reads the state like the real one, so that the race detector sees a call without the lock.
+func (l *lists) Affects(*replication.Request, []blocking.Wake) ([]blocking.Wake, bool) {
+	return nil, true
+}
+
 func (l *lists) Observes(*replication.Request, []blocking.Wake) bool { return true }
 
 func (l *lists) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wake {

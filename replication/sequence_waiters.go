@@ -19,8 +19,10 @@ import (
 // sequenceWakeups is the result of reserving the waiters for the leading units of a sequence.
 type sequenceWakeups struct {
 	*proposer
-	cuts bool            // the sequence can be cut into pieces
-	late []blocking.Wake // the data whose waiters may be served only after the sequence
+	cuts     bool            // the sequence can be cut into pieces
+	late     []blocking.Wake // the data whose waiters may be served only after the sequence
+	allLate  bool            // that may be any waiter
+	affected []blocking.Wake // a buffer for noteUnpredicted
 }
 
 // reserveForSequence is reserveFor for a sequence, which is the last request of the batch.
@@ -29,7 +31,7 @@ func (p *proposer) reserveForSequence(b *batch, r *Request) {
 	var added []*Request
 	from, end := 0, 0
 	r.KeepWhile(func(unit []*Request) bool {
-		if p.state.observes(unit, w.late) {
+		if w.allLate || p.state.observes(unit, w.late) {
 			return false
 		}
 		end += len(unit)
@@ -55,6 +57,7 @@ func (p *proposer) reserveForSequence(b *batch, r *Request) {
 func (w *sequenceWakeups) reserve(unit []*Request) (woken []*Request) {
 	for i, c := range unit {
 		w.wakes = w.state.wakes(c, w.wakes[:0])
+		w.noteUnpredicted(c, w.wakes)
 		for k, wake := range w.wakes {
 			queued, reads := w.waits.queuedFor(wake.Key)
 			if !queued {
@@ -62,12 +65,39 @@ func (w *sequenceWakeups) reserve(unit []*Request) (woken []*Request) {
 			}
 			wake.Certain = wake.Certain && w.cuts && !w.state.observes(unit[i+1:], w.wakes[k:k+1])
 			woken = append(woken, w.waits.allowed(w.waits.reserveFor(wake))...)
-			if (reads || !wake.Certain) && !slices.Contains(w.late, blocking.Wake{Key: wake.Key, Kind: wake.Kind}) {
-				w.late = append(w.late, blocking.Wake{Key: wake.Key, Kind: wake.Kind})
+			if reads || !wake.Certain {
+				w.addLate(wake)
 			}
 		}
 	}
+	for _, r := range woken {
+		w.noteUnpredicted(r, nil) // such as BLMOVE, which may serve the next waiter
+	}
 	return woken
+}
+
+// noteUnpredicted records the waiters that a request may affect, other than by the given wakeups.
+func (w *sequenceWakeups) noteUnpredicted(r *Request, predicted []blocking.Wake) {
+	w.state.mu.RLock()
+	affected, all := w.state.keyed.Affects(r, w.affected[:0])
+	w.state.mu.RUnlock()
+	w.affected, w.allLate = affected, w.allLate || all
+	for _, wake := range affected {
+		isPredicted := slices.ContainsFunc(predicted, func(p blocking.Wake) bool { return p.Key == wake.Key })
+		if isPredicted || r.Woken && slices.Contains(r.waiter.Keys, wake.Key) {
+			continue
+		}
+		if queued, _ := w.waits.queuedFor(wake.Key); queued {
+			w.addLate(wake)
+		}
+	}
+}
+
+func (w *sequenceWakeups) addLate(wake blocking.Wake) {
+	wake = blocking.Wake{Key: wake.Key, Kind: wake.Kind}
+	if !slices.Contains(w.late, wake) {
+		w.late = append(w.late, wake)
+	}
 }
 
 // observes reports whether it matters to any of the commands when the waiters for some data are

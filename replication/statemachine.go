@@ -40,6 +40,8 @@ type Keyed interface {
 	Quiet(r *Request, timeMs int64) bool
 	// Wakes appends the wakeups that a request may cause once it is logged, so that waiters can be served in the same log entry.
 	Wakes(r *Request, to []blocking.Wake) []blocking.Wake
+	// Affects appends the keys whose waiters a request may serve or fail in any way. all means every key.
+	Affects(r *Request, to []blocking.Wake) (_ []blocking.Wake, all bool)
 	// Observes reports whether it matters to a request, or to the waiters for some data, which of them
 	// runs first.
 	Observes(r *Request, data []blocking.Wake) bool

@@ -44,7 +44,7 @@ var aclWhoAmI = Command{
 	Since:   "6.0.0", Group: "server", Complexity: "O(1)",
 	Arity: 2, Flags: NoScript | Loading | Stale, Categories: CatSlow,
 
-	Class: Own,
+	Class: Own, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		c.Out = wire.AppendBulkString(c.Out, c.Session.User().String())
 		return nil

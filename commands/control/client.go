@@ -62,7 +62,7 @@ var clientID = Command{
 	Summary: "Returns the unique client ID of the connection.",
 	Since:   "5.0.0", Group: "connection", Complexity: "O(1)",
 	Arity: 2, Flags: clientFlags, Categories: CatSlow | CatConnection,
-	Class: Own,
+	Class: Own, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		c.Out = wire.AppendInt(c.Out, int64(c.Session.ID()))
 		return nil
@@ -93,7 +93,7 @@ var clientGetName = Command{
 	Summary: "Returns the name of the connection.",
 	Since:   "2.6.9", Group: "connection", Complexity: "O(1)",
 	Arity: 2, Flags: clientFlags, Categories: CatSlow | CatConnection,
-	Class: Own,
+	Class: Own, Traits: Stateless,
 	Serve: func(c *ServeCall) error {
 		if name := c.Session.Name(); name != "" {
 			c.Out = wire.AppendBulkString(c.Out, name)

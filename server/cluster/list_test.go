@@ -30,7 +30,11 @@ func (l *list) Ready() ([]blocking.Signal, bool)           { return nil, false }
 func (l *list) Read(_ *replication.Request, _ int64, _ bool, out []byte) ([]byte, *blocking.Wait, replication.ReadOutcome) {
 	return fmt.Appendf(out, ":%d\r\n", len(l.words)), nil, replication.ReadDone
 }
-func (l *list) Quiet(*replication.Request, int64) bool              { return false }
+func (l *list) Quiet(*replication.Request, int64) bool { return false }
+func (l *list) Affects(*replication.Request, []blocking.Wake) ([]blocking.Wake, bool) {
+	return nil, true
+}
+
 func (l *list) Observes(*replication.Request, []blocking.Wake) bool { return false }
 
 func (l *list) Wakes(_ *replication.Request, to []blocking.Wake) []blocking.Wake { return to }

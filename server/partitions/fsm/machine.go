@@ -169,6 +169,10 @@ func (m Machine) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wa
 	return m.Commands.Wakes(RequestOf(r), to)
 }
 
+func (m Machine) Affects(r *replication.Request, to []blocking.Wake) (_ []blocking.Wake, all bool) {
+	return m.Commands.Affects(RequestOf(r), to)
+}
+
 func (m Machine) Observes(r *replication.Request, data []blocking.Wake) bool {
 	return m.Commands.Observes(RequestOf(r), data)
 }
