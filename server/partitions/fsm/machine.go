@@ -41,6 +41,11 @@ func RequestOf(r *replication.Request) commands.Request {
 	}
 }
 
+// commandOf is like RequestOf for a request that is only examined, so another goroutine may be running it.
+func commandOf(r *replication.Request) commands.Request {
+	return commands.Request{Command: r.Op.(*commands.Command), Args: r.Args, DBIndex: r.DB}
+}
+
 func (m Machine) Begin(index uint64, timeMs int64) { m.Commands.Begin(index, timeMs) }
 
 func (m Machine) SetTenure(since int64, ended bool) { m.Commands.SetTenure(since, ended) }
@@ -138,7 +143,7 @@ func (m Machine) TransactionNote(reqs []*replication.Request, level uint32) []by
 	}
 	queued := make([]commands.Request, len(reqs))
 	for i, r := range reqs {
-		queued[i] = commands.Request{Command: r.Op.(*commands.Command), Args: r.Args, DBIndex: r.DB}
+		queued[i] = commandOf(r)
 	}
 	return commands.TransactionNote(queued, level)
 }
@@ -170,11 +175,11 @@ func (m Machine) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wa
 }
 
 func (m Machine) Affects(r *replication.Request, to []blocking.Wake) (_ []blocking.Wake, all bool) {
-	return m.Commands.Affects(RequestOf(r), to)
+	return m.Commands.Affects(commandOf(r), to)
 }
 
 func (m Machine) Observes(r *replication.Request, data []blocking.Wake) bool {
-	return m.Commands.Observes(RequestOf(r), data)
+	return m.Commands.Observes(commandOf(r), data)
 }
 
 func (m Machine) Has(k blocking.Key) blocking.Wake { return m.Commands.Has(k) }
