@@ -117,6 +117,9 @@ func withChains(t *testing.T, partitions int, rest time.Duration, live func(*wor
 		simulateWith(t, seed, func(w *world) []string {
 			const clients = 8
 			w.parts = partitions
+			if rest == 0 { // such a run lasts only seconds
+				w.packEvery = 100 * time.Millisecond
+			}
 			defer w.end()
 			if err := w.form(); err != nil {
 				return []string{err.Error()}

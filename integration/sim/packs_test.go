@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ func (w *world) withPacks(happens func() error) error {
 	if _, err := w.ask(0, "CONFIG", "SET", "stream-node-max-entries", "5"); err != nil {
 		return err
 	}
-	stop := workload.KeepCold(w.seed, 500*time.Millisecond, w.clients().Connect)
+	stop := workload.KeepCold(w.seed, cmp.Or(w.packEvery, 500*time.Millisecond), w.clients().Connect)
 	defer stop() // happens may end the test
 	err := happens()
 	samples := stop()

@@ -38,6 +38,8 @@ type world struct {
 	calm    bool // there are no faults, so no client may get an error
 	jumps   bool // clocks jump
 	parts   int
+	// packEvery is the interval of withPacks, if a short run needs another than the default.
+	packEvery time.Duration
 	// compareEvery is the interval at which the replicas compare their states.
 	compareEvery time.Duration
 	// The nodes' snapshot-log-bytes and log-segment-bytes.
