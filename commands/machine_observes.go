@@ -16,7 +16,7 @@ const maxUnserved = 1024
 // for data that was just added. It has the same concurrency rules as Read.
 func (m *Machine) Observes(r Request, data []blocking.Wake) bool {
 	cmd := r.Command
-	if cmd.SpansPartitions() {
+	if cmd.SpansPartitions() || cmd.Scripts { // a script may use keys that it does not declare
 		return true
 	}
 	var few [4]Key
@@ -39,6 +39,8 @@ func (m *Machine) Affects(r Request, to []blocking.Wake) (_ []blocking.Wake, all
 	switch cmd := r.Command; {
 	case cmd.Class != Log || cmd.Name == "xreadgroup" || cmd.Name == SpanRead:
 		return to, false
+	case cmd.Scripts:
+		return to, true
 	case cmd.SpansPartitions(), cmd.Name == "move", cmd.Name == "copy":
 		return to, cmd.Flags&Write != 0
 	}

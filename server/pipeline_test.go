@@ -214,6 +214,8 @@ func TestBlockedClientIsServedBeforeALaterCommandOfThePipeline(t *testing.T) {
 			{"BLPOP l 0", push + "EVAL return(redis.call('lpop',KEYS[1])) 1 l", "[1] <nil>", "[l a]"},
 			{"BLPOP l 0; BLPOP l 0", push + "RPUSH l b; RPUSH l c; BLPOP l 0", "[1] 1 1 [l c]", "[l a] [l b]"},
 			{"BLPOP l 0", "MULTI; EVAL return(redis.call('rpush',KEYS[1],'a')) 1 l; EXEC; LPOP l", "[1] <nil>", "[l a]"},
+			{"BLPOP l 0", push + "EVAL return(redis.call('lpop','l')) 1 {l}full", "[1] <nil>", "[l a]"},
+			{"BLPOP l 0", "MULTI; EVAL return(redis.call('rpush','l','a')) 1 {l}full; EXEC; LPOP l", "[1] <nil>", "[l a]"},
 			{"BLPOP l 0", "MULTI; RENAME {l}full l; EXEC; LPOP l", "[OK] <nil>", "[l a]"},
 			{"BLPOP l 0", "MULTI; COPY {l}full l; EXEC; LPOP l", "[1] <nil>", "[l a]"},
 			{"BLMOVE l {l}to LEFT LEFT 0; BLPOP {l}to 0", push + "LPOP {l}to", "[1] <nil>", "a [{l}to a]"},
