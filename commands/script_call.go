@@ -144,7 +144,7 @@ func (r *scriptRun) mayCall(cmd *Command) bool {
 	if a := cmd.toScripts; a != nil {
 		return !r.call.BelowLevel(a.level)
 	}
-	return cmd.Flags&NoScript == 0 && (cmd.Class == Log || cmd.Class == Read)
+	return cmd.Flags&NoScript == 0 && cmd.NeedsPartition()
 }
 
 // denied returns the ACL denial for the command, or nil if the user may call it.

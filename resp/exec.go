@@ -282,7 +282,7 @@ type queued struct {
 func (q *queued) Fill(_ replication.Outcome, reply []byte) {
 	s := q.session
 	reply = q.filter.Apply(reply)
-	if len(reply) > 0 && reply[0] == '-' {
+	if commands.IsError(reply) {
 		s.countError(&q.slot, reply)
 	}
 	s.mu.Lock()

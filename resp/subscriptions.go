@@ -34,7 +34,7 @@ func (p *subscriptions) check(c *commands.Command, proto wire.Proto) error {
 	switch {
 	case proto == wire.RESP2 && !c.Has(commands.InSubscribed) && p.counts.Any():
 		return commands.ErrInSubscribed(c)
-	case p.monitor && (c.Class == commands.Log || c.Class == commands.Read || c.Class == commands.Deferred):
+	case p.monitor && (c.NeedsPartition() || c.Class == commands.Deferred):
 		return commands.ErrMonitorReads
 	}
 	return nil

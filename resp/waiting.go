@@ -19,7 +19,7 @@ func (srv *Server) SetWaiting(why func() string) {
 // refusedWaiting returns the LOADING error if SetWaiting prevents the command from running.
 func (srv *Server) refusedWaiting(cmd *commands.Command) error {
 	why := srv.waits.Load()
-	if why == nil || cmd.Flags&commands.Stale != 0 && cmd.Class != commands.Log && cmd.Class != commands.Read {
+	if why == nil || cmd.Flags&commands.Stale != 0 && !cmd.NeedsPartition() {
 		return nil
 	}
 	return errors.New("LOADING " + (*why)())
