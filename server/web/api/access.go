@@ -119,6 +119,8 @@ func (a *API) EndStreams(ctx context.Context) {
 }
 
 // checkedStream is a stream that has a cancelable context and checks the size of each request, and its token's scope.
+// If the client is gone, the context is canceled before a method returns the error. The cancellation
+// by the transport can arrive later.
 type checkedStream struct {
 	grpc.ServerStream
 	ctx    context.Context
@@ -132,6 +134,9 @@ func (s *checkedStream) Context() context.Context { return s.ctx }
 // RecvMsg implements grpc.ServerStream.
 func (s *checkedStream) RecvMsg(request any) error {
 	if err := s.ServerStream.RecvMsg(request); err != nil {
+		if s.ServerStream.Context().Err() != nil {
+			s.cancel(nil)
+		}
 		return err
 	}
 	if s.grant != nil {
@@ -142,4 +147,13 @@ func (s *checkedStream) RecvMsg(request any) error {
 		s.api.tokenFollows.add(s, stream)
 	}
 	return s.api.checkSize(request)
+}
+
+// SendMsg implements grpc.ServerStream.
+func (s *checkedStream) SendMsg(response any) error {
+	err := s.ServerStream.SendMsg(response)
+	if err != nil {
+		s.cancel(nil)
+	}
+	return err
 }
