@@ -117,6 +117,9 @@ func (s *Session) check(cmd *commands.Command, sl *slot) error {
 	if err := s.checkLevel(cmd, sl.args); err != nil {
 		return err
 	}
+	if err := s.checkAfterHangUp(cmd); err != nil {
+		return err
+	}
 	if err := s.server.refusedWaiting(cmd); err != nil {
 		return err
 	}
@@ -141,6 +144,18 @@ func (s *Session) checkLevel(cmd *commands.Command, args [][]byte) error {
 		return s.server.options.HasLevel(level, what)
 	}
 	return s.server.options.Allows(level, what)
+}
+
+var errGaveUp = errors.New("ERR command not run: the connection was closed while an earlier command was blocked")
+
+// checkAfterHangUp rejects the commands with effects that follow the cancelled wait of a client, which
+// may have crashed. Redis never runs them. Reads are answered, because the client may have only
+// half-closed its connection.
+func (s *Session) checkAfterHangUp(cmd *commands.Command) error {
+	if !s.gaveUp || cmd.Class == commands.Read || cmd.Class == commands.Own || cmd.Class == commands.Transact {
+		return nil
+	}
+	return errGaveUp
 }
 
 // isLocal reports whether a client's address is on this machine. A client without an IP address counts as local.

@@ -57,9 +57,9 @@
 //     because such a client may write all its commands before it reads. When more input
 //     arrives, the connection is removed from the read set, so that TCP applies
 //     backpressure. If a throttled client closes its connection, the commands that it
-//     already sent still run; only a blocked command is cancelled immediately. The same
-//     applies to a client that replies can no longer reach: its commands run, and the
-//     replies are discarded.
+//     already sent still run. A blocked command is cancelled immediately, and nothing
+//     after it has an effect. The same applies to a client that replies can no longer
+//     reach: its commands run, and the replies are discarded.
 //
 //  7. The session's lock is never held while calling the router or a command.
 //

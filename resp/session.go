@@ -71,7 +71,9 @@ type Session struct {
 	// ended is set once the client's input has been read to EOF.
 	ended bool
 	// hungUp is set once the client has shut down its side. Some input may still be unread.
-	hungUp     bool
+	hungUp bool
+	// gaveUp is set if the client has hung up while it was blocked; see checkAfterHangUp.
+	gaveUp     bool
 	end        closeState
 	skip       bool // CLIENT REPLY SKIP: the next reply is suppressed
 	forceReply bool // CLIENT REPLY ON just ran, so its own reply is sent

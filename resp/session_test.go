@@ -121,7 +121,7 @@ func TestDisconnectEndsTheWait(t *testing.T) {
 				}
 				f.router.await(func() bool { return f.router.cancels == 1 })
 				if how == "half-close" {
-					c.expectClose("*-1\r\n+OK\r\n")
+					c.expectClose("*-1\r\n-ERR command not run: the connection was closed while an earlier command was blocked\r\n")
 				}
 				f.awaitClients(0)
 			})

@@ -48,6 +48,8 @@ type slot struct {
 	silent bool
 	// blocking is set if the command may block.
 	blocking bool
+	// unserved is set if a command that may block has ended with a null reply.
+	unserved bool
 	// final prevents reuse of the slot, because the router or a command may still reference it.
 	final bool
 	// begun is set once part of the reply is in the output; see FillPart.
@@ -67,6 +69,7 @@ func (sl *slot) Fill(o replication.Outcome, reply []byte) {
 		s.mu.Unlock()
 		return
 	}
+	sl.unserved = sl.blocking && commands.IsNull(reply)
 	switch {
 	case sl.endsEmptyLocked(o, reply):
 		sl.silent = true

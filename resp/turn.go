@@ -51,6 +51,7 @@ func (s *Session) collect() (parked *slot) {
 	s.notified = false
 	done, parked := s.replies.collect()
 	if s.wait != nil && s.wait.state == slotFilled {
+		s.gaveUp = s.gaveUp || s.hungUp && s.wait.unserved
 		s.wait = nil
 	}
 	if s.deferred != nil && s.deferred.state == slotFilled {

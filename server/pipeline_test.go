@@ -277,6 +277,28 @@ func TestWholePipelineOfALostClientRuns(t *testing.T) {
 	}
 }
 
+func TestWritesAfterTheBlockedCommandOfALostClientDoNotRun(t *testing.T) {
+	const notRun = "ERR command not run: the connection was closed while an earlier command was blocked"
+	const aborted = "EXECABORT Transaction discarded because of previous errors."
+	for _, listener := range []config.Listener{config.ListenerAuto, config.ListenerRedcon} {
+		p := start(t, newDisk(), onePartition, func(c *config.Config) { c.Listener = listener })
+		admin := dial(t, p)
+		admin.exchange(t, "XGROUP CREATE s g 0 MKSTREAM", "XADD q 1-1 f v", "XGROUP CREATE q g 0", "XQ.SET q GROUP g ACKWAIT 9000", "SET n 0")
+		for _, blocks := range []string{"BLPOP l 0", "BLMOVE l m LEFT LEFT 0", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "XQ.JOB q g 1-1 BLOCK 0"} {
+			c := blockOn(t, p, blocks)[0]
+			must.OK(t, c.send(linesOf("GET n; INCR n; MULTI; INCR n; EXEC; PUBLISH done 1")...))
+			must.OK(t, c.Conn.Conn.(*net.TCPConn).CloseWrite())
+			wantReply(t, c.replies(t, 7), fmt.Sprintf("[<nil> 0 %s OK %[1]s %s %[1]s]", notRun, aborted))
+
+			c = blockOn(t, p, blocks)[0]
+			must.OK(t, c.send("INCR n"))
+			must.OK(t, c.Close())
+			waittest.Until(t, "the connection is closed", func() bool { return p.front.Clients() == 1 })
+			admin.wantReplies(t, "GET n", "[0]")
+		}
+	}
+}
+
 func TestConnectionClosesAfterAPipelineWithColdReads(t *testing.T) {
 	c := dial(t, start(t, newDisk(), onePartition))
 	addEntries(t, c, "s", 1, 2000)
