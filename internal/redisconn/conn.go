@@ -18,18 +18,39 @@ const bufferSize = 4 << 10
 
 // Conn is a go-redis client with exactly one connection. One goroutine at a time may run commands;
 // any may call Close and Err. A context does not interrupt a command that was sent, but Close does.
-// After Subscribe or PSubscribe, only the returned PubSub may be used.
 type Conn struct {
 	// Client has the typed commands. Embedding it would add 0.8 MB of wrappers to the binary.
-	Client *redis.Client
-	socket *socket
+	Client    redis.Cmdable
+	client    client
+	subscribe func(ctx context.Context, channels []string) Subscription
+	socket    *socket
+}
+
+// client is the rest of what Conn uses of a *redis.Client. See invariant 4.
+type client interface {
+	Do(ctx context.Context, args ...any) *redis.Cmd
+	Process(ctx context.Context, cmd redis.Cmder) error
+	Close() error
+}
+
+// Subscription is the part of a *redis.PubSub that callers use. See invariant 4.
+type Subscription interface {
+	PSubscribe(ctx context.Context, patterns ...string) error
+	Receive(ctx context.Context) (any, error)
+	ReceiveMessage(ctx context.Context) (*redis.Message, error)
+}
+
+// Subscribe subscribes to the channels, if there are any. Receive reports an error. Afterwards, only
+// the Subscription may send commands.
+func (c *Conn) Subscribe(ctx context.Context, channels ...string) Subscription {
+	return c.subscribe(ctx, channels)
 }
 
 // Do runs a command.
-func (c *Conn) Do(ctx context.Context, args ...any) *redis.Cmd { return c.Client.Do(ctx, args...) }
+func (c *Conn) Do(ctx context.Context, args ...any) *redis.Cmd { return c.client.Do(ctx, args...) }
 
 // Process runs a typed command.
-func (c *Conn) Process(ctx context.Context, cmd redis.Cmder) error { return c.Client.Process(ctx, cmd) }
+func (c *Conn) Process(ctx context.Context, cmd redis.Cmder) error { return c.client.Process(ctx, cmd) }
 
 // Pipeline begins a pipeline.
 func (c *Conn) Pipeline() redis.Pipeliner { return c.Client.Pipeline() }
@@ -54,7 +75,8 @@ func New(nc net.Conn, timeout time.Duration) *Conn {
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	})
 	client.AddHook(hook{s})
-	return &Conn{client, s}
+	subscribe := func(ctx context.Context, channels []string) Subscription { return client.Subscribe(ctx, channels...) }
+	return &Conn{Client: client, client: client, subscribe: subscribe, socket: s}
 }
 
 // SetTimeout limits each read and write on the socket; 0 means no limit. A long pipeline therefore
@@ -70,7 +92,7 @@ func (c *Conn) Err() error { return c.socket.err() }
 // Close closes the connection. It may be called more than once.
 func (c *Conn) Close() error {
 	c.socket.fail(ErrClosed)
-	_ = c.Client.Close() // fails only if it is already closed
+	_ = c.client.Close() // fails only if it is already closed
 	return nil
 }
 

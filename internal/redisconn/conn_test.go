@@ -101,7 +101,7 @@ func TestNothingIsSentAfterAFailure(t *testing.T) {
 func TestSubscriptionUsesTheAuthenticatedConnection(t *testing.T) {
 	c, received := scripted("+OK\r\n", "*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$2\r\nhi\r\n")
 	c.Do(t.Context(), "AUTH", "ann", "")
-	if m, err := c.Client.Subscribe(t.Context(), "c").ReceiveMessage(t.Context()); err != nil || m.Payload != "hi" {
+	if m, err := c.Subscribe(t.Context(), "c").ReceiveMessage(t.Context()); err != nil || m.Payload != "hi" {
 		t.Errorf("got %v, %v", m, err)
 	}
 	if got := received(); !slices.Equal(got, []string{"AUTH ann ", "subscribe c"}) {

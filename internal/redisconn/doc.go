@@ -11,6 +11,8 @@
 //  2. Only the caller's commands are sent. There is no handshake, so the protocol is RESP2, and the
 //     caller sends AUTH itself, also for an empty password.
 //  3. An error reply leaves the connection usable.
+//  4. No declaration refers to redis.Client, PubSub or Options. The compiler generates 1,500 method
+//     wrappers in every package that can reach one of these types, which takes 3 s each time.
 //
 // Two of go-redis' result types must be avoided. XMessage loses the order and the repeats of fields:
 // use Do and Entry. Cmd stops reading an array at a nested error such as OOM, so EXEC needs

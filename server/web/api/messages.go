@@ -57,8 +57,8 @@ func (m *messages) Subscribe(r *millracev1.SubscribeRequest, stream grpc.ServerS
 }
 
 // subscribe subscribes to the channels and patterns, and waits until the node has confirmed all of them.
-func subscribe(ctx context.Context, conn *redisconn.Conn, r *millracev1.SubscribeRequest) (*redis.PubSub, error) {
-	subscription := conn.Client.Subscribe(ctx, r.Channels...) // Receive reports any error
+func subscribe(ctx context.Context, conn *redisconn.Conn, r *millracev1.SubscribeRequest) (redisconn.Subscription, error) {
+	subscription := conn.Subscribe(ctx, r.Channels...) // Receive reports any error
 	if len(r.Patterns) > 0 {
 		if err := subscription.PSubscribe(ctx, r.Patterns...); err != nil {
 			return nil, err

@@ -29,7 +29,11 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	req.conn.Redis.SetTimeout(0)
 	defer context.AfterFunc(ctx, func() { _ = req.conn.Close() })() // interrupts the wait for a message
-	subscription := req.conn.Redis.Client.PSubscribe(ctx, pattern)
+	subscription := req.conn.Redis.Subscribe(ctx)
+	if err := subscription.PSubscribe(ctx, pattern); err != nil {
+		c.fail(w, r, err)
+		return
+	}
 	if _, err := subscription.Receive(ctx); err != nil {
 		c.fail(w, r, err)
 		return
