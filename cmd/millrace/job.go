@@ -11,7 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	"github.com/millrace-io/millrace/cmd/millrace/client"
-	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 // The exit codes of job wait for a job that is not done.
@@ -47,7 +47,7 @@ func newJobShow() *cobra.Command {
 	ref := c.addJobRef()
 	return c.prints(admin.Job{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		j, err := a.ShowJob(ctx, ref(args))
-		if j.State == xq.JobUnknown {
+		if j.State == xqreply.JobUnknown {
 			c.notify("The job " + whyUnknown + ".")
 		}
 		return j, err
@@ -73,7 +73,7 @@ func newJobWait() *cobra.Command {
 				return err
 			}
 			err = output.write(c.OutOrStdout(), j, j.String())
-			if j.State != xq.JobDone { // a closed pipe must not turn this into a success
+			if j.State != xqreply.JobDone { // a closed pipe must not turn this into a success
 				return outcomeError(j.State)
 			}
 			return err
@@ -98,11 +98,11 @@ func (e outcomeError) Error() string {
 
 func (e outcomeError) exitCode() int {
 	switch e {
-	case xq.JobDead, xq.JobParked:
+	case xqreply.JobDead, xqreply.JobParked:
 		return exitJobFailed
-	case xq.JobCancelled:
+	case xqreply.JobCancelled:
 		return exitJobCancelled
-	case xq.JobScheduled, xq.JobWaiting, xq.JobRunning, xq.JobRetrying:
+	case xqreply.JobScheduled, xqreply.JobWaiting, xqreply.JobRunning, xqreply.JobRetrying:
 		return exitJobUnfinished
 	}
 	return exitJobUnknown

@@ -46,11 +46,14 @@ const (
 // Conditions that have no code of their own.
 const (
 	BulkTooLong       Code = "ERR Protocol error: invalid bulk length*"
+	CommandTooLarge   Code = "*larger than cluster-max-entry*"
 	CrossSlotInExec   Code = "EXECABORT *CROSSSLOT*"
 	DeniedCommand     Code = "NOPERM *to run*"
 	DeniedEval        Code = "NOPERM *'eval'*"
+	DeniedExec        Code = "EXECABORT *NOPERM*"
 	DeniedInScript    Code = "ERR ACL failure in script: *"
 	DeniedKey         Code = "NOPERM No permissions to access a key"
+	EntryTooLarge     Code = "*too large to be stored*"
 	InvalidID         Code = "ERR Invalid stream ID*"
 	LayoutUnknown     Code = "*XQ.LAYOUT*"
 	MaxClients        Code = "ERR max number of clients*"
@@ -58,14 +61,17 @@ const (
 	NoConfigFile      Code = "*without a config file*"
 	NoLeader          Code = "CLUSTERDOWN The cluster is down"
 	NoSuchKey         Code = "ERR no such key*"
+	NotAQueue         Code = "ERR the group is not a work queue*"
 	NotOnTopic        Code = "*is not supported on a topic*"
 	ShardKey          Code = "*reserved for a shard*"
 	Syntax            Code = "ERR syntax error*"
+	TooManyArguments  Code = "ERR Protocol error: invalid multibulk length*"
 	TopicExists       Code = "ERR topic*"
 	TopicInScript     Code = "ERR scripts cannot use topics*"
 	UnknownCommand    Code = "ERR unknown command*"
 	UnknownInRedis6   Code = "ERR Unknown*"
 	UnknownSubcommand Code = "ERR unknown subcommand '*"
+	WrongArity        Code = "ERR wrong number of arguments*"
 	WrongTypeUnnamed  Code = "WRONGTYPE Operation*kind of value" // it does not name the key
 )
 

@@ -91,8 +91,15 @@ func Entry(element any) (id string, texts []any) {
 // return the zero value for a field that is missing or of another type.
 type Fields map[string]any
 
-// FieldsOf indexes such a reply by name. It returns no fields for any other reply.
+// FieldsOf indexes such a reply, or a map of RESP3, by name. It returns no fields for any other reply.
 func FieldsOf(reply any) Fields {
+	if pairs, is := reply.(map[any]any); is {
+		fields := make(Fields, len(pairs))
+		for name, value := range pairs {
+			fields[fmt.Sprint(name)] = value
+		}
+		return fields
+	}
 	list, _ := reply.([]any)
 	fields := make(Fields, len(list)/2)
 	for i := 0; i+1 < len(list); i += 2 {

@@ -10,11 +10,11 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
@@ -68,7 +68,7 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 		return s.Broker.Failure(err)
 	})
 	switch {
-	case err != nil && strings.Contains(err.Error(), "scripts cannot use topics"):
+	case errcode.Is(err, errcode.TopicInScript):
 		return 0, s.shardedError()
 	case err != nil && messaging.Classify(err) == messaging.Hopeless:
 		return 0, fmt.Errorf("append to %s: %w", id, err)
@@ -111,7 +111,7 @@ func (s *Store) run(ctx context.Context, args []any) ([]redis.XMessage, error) {
 		return c.Result()
 	}
 	found, err := send("EVALSHA", scriptHash)
-	if redis.HasErrorPrefix(err, "NOSCRIPT") {
+	if errcode.Is(err, errcode.NoScript) {
 		return send("EVAL", script)
 	}
 	return found, err

@@ -7,7 +7,6 @@ import (
 	"hash/fnv"
 	"net"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -112,7 +111,7 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message, ids []st
 			n++
 		}
 		err := b.add(ctx, has, msgs[:n], stored)
-		if redis.HasErrorPrefix(err, "CROSSSLOT") { // the topic was recreated with shards, and the failure has dropped its cached layout
+		if errcode.Is(err, errcode.CrossSlot) { // the topic was recreated with shards, and the failure has dropped its cached layout
 			err = b.add(ctx, has, msgs[:n], stored)
 		}
 		if err != nil {
@@ -260,7 +259,7 @@ func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic 
 		p.XGroupDestroy(ctx, topic, maker)
 		p.Do(ctx, set...)
 	})
-	if err != nil && strings.HasPrefix(err.Error(), "BUSYGROUP") {
+	if errcode.Is(err, errcode.BusyGroup) {
 		return nil
 	}
 	return err

@@ -38,7 +38,7 @@ func (b *Broker) capabilities(ctx context.Context) (*capabilities, error) {
 		return known, nil
 	}
 	info, err := b.client.Info(ctx, "server").Result()
-	if redis.HasErrorPrefix(err, "NOPERM") {
+	if errcode.Is(err, errcode.NoPerm) {
 		info, err = b.inferInfo(ctx)
 	}
 	if err != nil {
@@ -59,10 +59,10 @@ func (b *Broker) inferInfo(ctx context.Context) (string, error) {
 		level   int
 	}{{"XQ.TRIMMED", 5}, {"XQ.TOPIC", 4}, {"XQ.SET", 2}} {
 		err := b.client.Do(ctx, newest.command).Err()
-		if redis.HasErrorPrefix(err, "wrong number of arguments") {
+		if errcode.Is(err, errcode.WrongArity) {
 			return fmt.Sprintf("millrace_version:\nmillrace_level:%d", newest.level), nil
 		}
-		if !redis.HasErrorPrefix(err, "unknown command") {
+		if !errcode.Is(err, errcode.UnknownCommand) {
 			return "", err
 		}
 	}

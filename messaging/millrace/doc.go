@@ -11,5 +11,5 @@
 // A topic can also be sharded (XQ.TOPIC, or Broker.Shards). The package detects that with XQ.LAYOUT. The topic's KEY then determines the
 // order. If KEY is a field other than key, that field and Message.Key are each other's default. A topic without a KEY keeps no order.
 //
-// It imports messaging.
+// It imports messaging, errcode and xqreply.
 package millrace

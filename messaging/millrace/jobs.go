@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -34,7 +36,7 @@ func (b *Broker) jobFailure(feature string, err error) error {
 
 // awaitsWorker reports whether a group is missing, or is not a work queue yet.
 func awaitsWorker(err error) bool {
-	return errcode.Is(err, errcode.NoGroup) || redis.HasErrorPrefix(err, "the group is not a work queue")
+	return errcode.Is(err, errcode.NoGroup, errcode.NotAQueue)
 }
 
 // isEntryID reports whether id can be an entry ID. It can still be a name, such as "2030-12".
@@ -74,16 +76,29 @@ func (b *Broker) findJob(ctx context.Context, topic, group, id string, options .
 }
 
 func jobOf(reply *redis.Cmd) (messaging.Job, error) {
-	f := fieldsOf(reply.Val())
+	j, err := xqreply.JobOf(reply)
 	job := messaging.Job{
-		ID: f.text("id"), State: messaging.JobState(f.text("state")), Attempts: int(f.number("attempts")),
-		Consumer: f.text("consumer"), Due: f.time("due"), Finished: f.time("finished"),
-		Error: f.text("error"), Progress: f.text("progress"), DeadID: f.text("dead-id"), RedrivenAs: f.text("redriven-as"),
+		ID: j.ID, State: messaging.JobState(j.State), Consumer: j.Consumer, Due: optionalTime(j.Due), Finished: optionalTime(j.Finished),
+		Error: j.Error, DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
 	}
-	if result, has := f["result"].(string); has {
-		job.Result = []byte(result)
+	if j.Attempts != nil {
+		job.Attempts = int(*j.Attempts)
 	}
-	return job, reply.Err()
+	if j.Progress != nil {
+		job.Progress = *j.Progress
+	}
+	if j.Result != nil {
+		job.Result = []byte(*j.Result)
+	}
+	return job, err
+}
+
+// optionalTime converts Unix ms, where 0 means no time.
+func optionalTime(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms)
 }
 
 // AbortJob implements messaging.JobBroker.
@@ -127,15 +142,14 @@ func (b *Broker) CountJobs(ctx context.Context, topic, group string) (messaging.
 	if err != nil && !errcode.Is(err, errcode.NoSuchKey) {
 		return messaging.Counts{}, b.jobFailure("Queue.Counts", err)
 	}
-	stream := fieldsOf(reply)
-	g := stream.group(group)
+	stream := xqreply.InfoOf(reply)
+	g, exists := stream.Group(group)
 	c := messaging.Counts{
-		Scheduled: stream.number("scheduled"), Waiting: stream.number("length"),
-		Running: g.number("in-flight"), Retrying: g.number("held"), Parked: g.number("parked"),
-		Done: g.number("acked"), Dead: g.number("dead"),
+		Scheduled: stream.Scheduled, Waiting: stream.Length,
+		Running: g.InFlight, Retrying: g.Held, Parked: g.Parked, Done: g.Acked, Dead: g.Dead,
 	}
-	if g != nil {
-		c.Waiting = g.number("lag") + g.number("pending") - c.Running - c.Retrying - c.Parked
+	if exists {
+		c.Waiting = g.Lag + g.Pending - c.Running - c.Retrying - c.Parked
 	}
 	return c, nil
 }

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
-
+	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -80,17 +80,15 @@ func (b *Broker) ShardsOf(ctx context.Context, topic string) (int, error) {
 
 // readLayout asks the server for the layout of a topic. found is false if the topic does not exist, or the user may not ask.
 func (b *Broker) readLayout(ctx context.Context, topic string) (l layout, found bool, err error) {
-	info := redis.NewMapStringInterfaceCmd(ctx, "XQ.LAYOUT", topic)
-	err = b.client.Process(ctx, info)
-	if redis.HasErrorPrefix(err, "no such key") || redis.HasErrorPrefix(err, "NOPERM") {
+	reply, err := b.client.Do(ctx, "XQ.LAYOUT", topic).Result()
+	if errcode.Is(err, errcode.NoSuchKey, errcode.NoPerm) {
 		return l, false, nil
 	}
 	if err != nil {
 		return l, false, b.Failure(err)
 	}
-	shards, _ := info.Val()["shards"].(int64)
-	key, _ := info.Val()["key"].(string)
-	return layout{int(shards), key}, true, nil
+	info := xqreply.InfoOf(reply)
+	return layout{info.Layout.Shards, info.Layout.Key}, true, nil
 }
 
 // ensureTopic returns the layout of a topic. It creates a missing topic if that must have shards.

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -62,7 +62,7 @@ func (m *member) receive(ctx context.Context, limit int) (out []*messaging.Deliv
 	block := m.maxBlock() / time.Duration(max(1, len(m.s.Topics)/len(topics)))
 	out, err = m.reader.read(ctx, command, block, topics, slices.Repeat([]string{">"}, len(topics)))
 	switch {
-	case err != nil && strings.HasPrefix(err.Error(), "NOGROUP"):
+	case errcode.Is(err, errcode.NoGroup):
 		for _, topic := range m.s.Topics {
 			if err := m.join(ctx, topic); err != nil {
 				return nil, err
@@ -191,7 +191,7 @@ func (m *member) stillHeld(ctx context.Context, ds ...*messaging.Delivery) ([]*m
 		return ds, nil
 	}
 	lost, err := m.Renew(ctx, ds...)
-	if redis.HasErrorPrefix(err, "NOGROUP") {
+	if errcode.Is(err, errcode.NoGroup) {
 		return nil, nil
 	}
 	if err != nil {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -25,20 +27,13 @@ func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 	if err != nil || len(newest) == 0 {
 		return 0, b.Failure(err)
 	}
-	for start := "-"; start != "0-0"; { // stop at the current newest ID: "+" would include messages that fail again meanwhile
-		reply, err := b.client.Do(ctx, "XQ.REDRIVE", dead, topic, group, start, newest[0].ID).Slice()
+	for start := "-"; start != ""; { // stop at the current newest ID: "+" would include messages that fail again meanwhile
+		n, next, err := xqreply.RedriveOf(b.client.Do(ctx, "XQ.REDRIVE", dead, topic, group, start, newest[0].ID))
 		if err != nil {
 			return moved, b.Failure(fmt.Errorf("redrive from %s stopped after %d messages: %w", dead, moved, err))
 		}
-		n, is := int64(0), len(reply) == 2
-		if is {
-			start, is = reply[0].(string)
-			n, _ = reply[1].(int64)
-		}
-		if !is {
-			return moved, fmt.Errorf("unexpected reply to XQ.REDRIVE: %v", reply)
-		}
 		moved += int(n)
+		start = next
 	}
 	return moved, nil
 }
@@ -58,7 +53,7 @@ func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 		return err
 	}
 	err = b.client.Do(ctx, addCommand(&m, l.fields(&m), "NOEVICT")...).Err()
-	missing, belowLevel := errors.Is(err, redis.Nil), redis.HasErrorPrefix(err, "XADD with NOEVICT")
+	missing, belowLevel := errors.Is(err, redis.Nil), errcode.IsBelowLevel(err)
 	if missing || belowLevel {
 		return b.Publish(ctx, m)
 	}

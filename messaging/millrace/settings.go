@@ -2,11 +2,11 @@ package millrace
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 const (
@@ -23,11 +23,12 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout, cre
 		}
 		return nil
 	}
-	info, err := m.groupInfo(ctx, topic, m.s.Group)
+	info, err := m.client.Do(ctx, "XQ.INFO", topic, m.s.Group).Result()
 	if err != nil && !errcode.Is(err, errcode.NoPerm) {
 		return m.Failure(err)
 	}
-	former, _ := info["settings"].([]any)
+	group, known := xqreply.InfoOf(info).Group(m.s.Group)
+	former := group.Settings
 	args := []any{topic, "GROUP", m.s.Group, "ACKWAIT", max(m.s.Lease.Milliseconds(), 100)}
 	if m.serverBuries(topic) {
 		attempts := m.s.Attempts
@@ -43,7 +44,7 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout, cre
 	send := func(command string) error { return m.client.Do(ctx, append([]any{command}, args...)...).Err() }
 
 	// Another member may have just created the group. XQ.SET could remove its CONSUMERIDLE.
-	if !created && info != nil && len(former) == 0 && m.has.rules && send("XQ.ALTER") == nil {
+	if !created && known && len(former) == 0 && m.has.rules && send("XQ.ALTER") == nil {
 		return nil
 	}
 	err = send("XQ.SET")
@@ -64,7 +65,7 @@ func (m *member) historySettings() (args []any) {
 }
 
 // consumerIdle returns the value for CONSUMERIDLE, given the group's former settings.
-func (m *member) consumerIdle(former []any, created bool) int64 {
+func (m *member) consumerIdle(former []string, created bool) int64 {
 	switch {
 	case m.s.ConsumerIdle != 0:
 		return millis(m.s.ConsumerIdle)
@@ -72,15 +73,9 @@ func (m *member) consumerIdle(former []any, created bool) int64 {
 		return millis(defaultConsumerIdle)
 	}
 	for i := 1; i < len(former); i++ {
-		if ms, err := strconv.ParseInt(fmt.Sprint(former[i]), 10, 64); err == nil && former[i-1] == "CONSUMERIDLE" {
+		if ms, err := strconv.ParseInt(former[i], 10, 64); err == nil && former[i-1] == "CONSUMERIDLE" {
 			return ms
 		}
 	}
 	return 0
-}
-
-// groupInfo returns the fields of a group in XQ.INFO.
-func (b *Broker) groupInfo(ctx context.Context, topic, group string) (replyFields, error) {
-	reply, err := b.client.Do(ctx, "XQ.INFO", topic, group).Result()
-	return fieldsOf(reply).group(group), err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -147,7 +148,7 @@ func (m *member) markSuspects(ctx context.Context, ds []*messaging.Delivery) {
 		m.jobDenied = time.Now()
 	}
 	for i, reply := range replies {
-		text := fieldsOf(reply.(*redis.Cmd).Val()).text("error")
-		last[i].Suspect = !errcode.IsFromWorker(text)
+		job, _ := xqreply.JobOf(reply.(*redis.Cmd)) // without a reply, the attempt stays suspect
+		last[i].Suspect = !job.FailureReported()
 	}
 }

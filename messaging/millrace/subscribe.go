@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/messaging"
 )
@@ -86,10 +87,10 @@ func (m *member) join(ctx context.Context, topic string) error {
 	}
 	err = m.client.XGroupCreateMkStream(ctx, topic, m.s.Group, from).Err()
 	created := err == nil
-	if redis.HasErrorPrefix(err, "OOM") && m.client.XPending(ctx, topic, m.s.Group).Err() == nil {
+	if errcode.Is(err, errcode.OOM) && m.client.XPending(ctx, topic, m.s.Group).Err() == nil {
 		err = nil // the group exists, and its workers free memory
 	}
-	if err != nil && !strings.HasPrefix(err.Error(), "BUSYGROUP") {
+	if err != nil && !errcode.Is(err, errcode.BusyGroup) {
 		return m.Failure(err)
 	}
 	return m.configureGroup(ctx, topic, l, created)

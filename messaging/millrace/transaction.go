@@ -3,11 +3,11 @@ package millrace
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -31,7 +31,7 @@ func (b *Broker) transaction(ctx context.Context, client redis.Cmdable, key stri
 		return nil
 	})
 	for _, c := range sent {
-		if why := c.Err(); why != nil && !redis.HasErrorPrefix(why, "EXECABORT") {
+		if why := c.Err(); why != nil && !errcode.Is(why, errcode.ExecAbort) {
 			return why
 		}
 	}
@@ -56,7 +56,7 @@ func (b *Broker) checkTransactions(ctx context.Context, key string) error {
 	p.Do(ctx, "EXEC")
 	switch _, err := p.Exec(ctx); {
 	case err == nil:
-	case strings.Contains(err.Error(), "NOPERM"): // for EXEC, it follows EXECABORT
+	case errcode.Is(err, errcode.NoPerm, errcode.DeniedExec):
 		return messaging.Permanent(fmt.Errorf("%w: the user needs +@transaction", err))
 	default:
 		b.reloadSlots(ctx)

@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 // Client sends commands for one request or operation.
@@ -49,25 +50,11 @@ func (c Client) Count(stream, from, to string) (int, error) {
 
 // Range runs XQ.RANGE. next is empty at the end of the range.
 func (c Client) Range(args ...any) (entries []any, next string, err error) {
-	next, err = scanPage(c.Do(append([]any{"XQ.RANGE"}, args...)...), &entries)
+	next, err = xqreply.ScanPage(c.Do(append([]any{"XQ.RANGE"}, args...)...), &entries)
 	return entries, next, err
 }
 
 // Redrive runs XQ.REDRIVE for up to count dead letters. next is empty at the end of the range.
 func (c Client) Redrive(dead, stream, group, from, to string, count int) (moved int64, next string, err error) {
-	return RedriveOf(c.once("XQ.REDRIVE", dead, stream, group, from, to, "COUNT", count))
-}
-
-// RedriveOf decodes a pipelined reply of XQ.REDRIVE.
-func RedriveOf(reply *redis.Cmd) (moved int64, next string, err error) {
-	next, err = scanPage(reply, &moved)
-	return moved, next, err
-}
-
-// scanPage decodes a reply of a cursor and a result.
-func scanPage(reply *redis.Cmd, result any) (next string, err error) {
-	if err := redisconn.Scan(reply, &next, result); err != nil || next == "0-0" {
-		return "", err
-	}
-	return next, nil
+	return xqreply.RedriveOf(c.once("XQ.REDRIVE", dead, stream, group, from, to, "COUNT", count))
 }

@@ -3,6 +3,7 @@ package xq
 import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 // CreateTopic creates a topic. The server chooses the number of shards if it is 0.
@@ -23,8 +24,11 @@ func (c Client) Trimmed(stream string) (string, error) { return c.Do("XQ.TRIMMED
 // Layout returns the SHARDS and KEY of a topic, or the zero value for a plain stream.
 func (c Client) Layout(stream string) (topic.Spec, error) {
 	reply := c.Do("XQ.LAYOUT", stream)
-	return InfoOf(reply.Val()).Layout, reply.Err()
+	return SpecOf(xqreply.InfoOf(reply.Val()).Layout), reply.Err()
 }
+
+// SpecOf converts a layout to the type that routes values to shards. The ID stays empty.
+func SpecOf(l xqreply.Layout) topic.Spec { return topic.Spec{Shards: l.Shards, Key: l.Key} }
 
 // Shard is a row of XQ.SHARDS.
 type Shard struct {

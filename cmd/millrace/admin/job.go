@@ -13,7 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 // Job is the state of a job. A field that does not apply has its zero value.
@@ -32,7 +32,7 @@ type Job struct {
 	RedrivenAs string        `json:"redriven_as"`
 }
 
-func jobOf(group string, j xq.Job) Job {
+func jobOf(group string, j xqreply.Job) Job {
 	return Job{
 		ID: j.ID, Group: display.Text(group), State: j.State, Attempts: j.Attempts, Consumer: display.Text(j.Consumer),
 		DueMs: j.Due, FinishedMs: j.Finished, Error: display.Text(j.Error),
@@ -87,7 +87,7 @@ func (a *Admin) chooseQueue(ctx context.Context, stream, group string) (string, 
 	return queues[0].Name, nil
 }
 
-func (a *Admin) readJob(ctx context.Context, r JobRef) (xq.Job, error) {
+func (a *Admin) readJob(ctx context.Context, r JobRef) (xqreply.Job, error) {
 	if r.ByName {
 		return a.XQ(ctx).NamedJob(r.Stream, r.Group, r.Job)
 	}
@@ -124,7 +124,7 @@ func (a *Admin) AwaitJob(ctx context.Context, r JobRef, timeout time.Duration) (
 	j, err := a.readJob(ctx, r)
 	for err == nil && ctx.Err() == nil {
 		switch {
-		case j.State == xq.JobScheduled:
+		case j.State == xqreply.JobScheduled:
 			syncx.Sleep(ctx, schedulePoll)
 			j, err = a.readJob(ctx, r)
 		case j.Active(), j.RedrivenAs != "":

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/xq"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -139,9 +140,9 @@ func (f *jobFinder) addDeadLetter(ctx context.Context, d DeadLetter) error {
 		return nil
 	}
 	err := f.add(ctx, id.String(), d.Fields)
-	if i, listed := f.index[id.String()]; listed && f.found.Jobs[i].State == xq.JobUnknown {
+	if i, listed := f.index[id.String()]; listed && f.found.Jobs[i].State == xqreply.JobUnknown {
 		f.found.Jobs[i].Job = Job{
-			ID: id.String(), Group: d.Group, State: xq.JobDead, Attempts: new(int64(d.Attempts)),
+			ID: id.String(), Group: d.Group, State: xqreply.JobDead, Attempts: new(int64(d.Attempts)),
 			FinishedMs: d.TimeMs, Error: cmp.Or(d.Error, d.Reason), DeadID: d.ID,
 		}
 	}
@@ -152,7 +153,7 @@ func (f *jobFinder) searchSchedules(ctx context.Context) error {
 	return f.eachScheduled(ctx, f.Stream, func(s xq.Scheduled) bool {
 		due, fields := uint64(s.DueMs), scheduledFields(s)
 		if f.From.Ms <= due && due <= f.To.Ms && f.Filter.Matches(fields) && f.admit() {
-			j := Job{Group: display.Text(f.Group), State: xq.JobScheduled, Attempts: new(int64), DueMs: s.DueMs}
+			j := Job{Group: display.Text(f.Group), State: xqreply.JobScheduled, Attempts: new(int64), DueMs: s.DueMs}
 			f.found.Jobs = append(f.found.Jobs, FoundJob{j, display.Text(s.Name), jsonbytes.AppendFields(nil, fields)})
 		}
 		return !f.found.Truncated && due <= f.To.Ms

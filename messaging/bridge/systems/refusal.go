@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -34,7 +35,7 @@ func RefusesMessage(err error) bool {
 		return e.Code == amqp.PreconditionFailed && strings.Contains(e.Reason, "message size")
 	}
 	if reply := redis.Error(nil); errors.As(err, &reply) {
-		return slices.ContainsFunc(redisTooLarge, func(text string) bool { return strings.Contains(reply.Error(), text) })
+		return errcode.Is(err, redisTooLarge...)
 	}
 	// All other permanent errors come from checks that a client makes before it sends a message.
 	ofConnection := []error{nats.ErrAuthorization, nats.ErrPermissionViolation, nats.ErrConnectionClosed, kgo.ErrClientClosed}
@@ -47,5 +48,5 @@ const (
 	jetStreamHeaderTooLarge  jetstream.ErrorCode = 10097
 )
 
-// redisTooLarge has a substring of each error with which Redis or Millrace rejects an oversized entry.
-var redisTooLarge = []string{"invalid bulk length", "invalid multibulk length", "too large to be stored", "larger than cluster-max-entry"}
+// redisTooLarge has the errors with which Redis or Millrace rejects an oversized entry.
+var redisTooLarge = []errcode.Code{errcode.BulkTooLong, errcode.TooManyArguments, errcode.EntryTooLarge, errcode.CommandTooLarge}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/backup/merged"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/xq"
@@ -66,7 +67,7 @@ func (l *Loader) checkLayout(t *merged.Topic, imported []*merged.Topic) error {
 
 // sendsDeadLetters reports whether a group in a reply of XQ.INFO has this dead-letter topic.
 func sendsDeadLetters(info any, to string) bool {
-	return slices.ContainsFunc(xq.InfoOf(info).Groups, func(g xq.Group) bool {
+	return slices.ContainsFunc(xqreply.InfoOf(info).Groups, func(g xqreply.Group) bool {
 		values, _ := queueopts.Get(g.Settings, "DEADLETTER")
 		return len(values) == 2 && values[1] == to
 	})

@@ -10,8 +10,8 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/rdb"
-	"github.com/millrace-io/millrace/server/xq"
 )
 
 // Extras holds what an RDB file can't represent of an export: scheduled entries, settings and pauses.
@@ -151,7 +151,7 @@ func (c *targetCheck) deadLetterStream(name, group, dead string) {
 	c.send(call{"XQ.LAYOUT", dead}, func(layout any, err error) error {
 		switch {
 		case kept:
-		case xq.InfoOf(layout).Layout.Shards > 0:
+		case xqreply.InfoOf(layout).Layout.Shards > 0:
 			return fmt.Errorf("group %.200q of the plain stream %.200q cannot send dead letters to %.200q, which is a topic on the node: "+
 				"change DEADLETTER in the file, or first DEL that topic with all its entries, once no other queue uses it", group, name, dead)
 		case err != nil && (isFatal(err) || errcode.Is(err, errcode.ShardKey)):

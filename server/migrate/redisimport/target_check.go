@@ -12,9 +12,9 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/server/backup/merged"
-	"github.com/millrace-io/millrace/server/xq"
 )
 
 // targetCheck finds the reasons for which a node would reject a part of an import, before the first
@@ -286,7 +286,7 @@ func (c *targetCheck) finish() error {
 		k := c.streams[i]
 		c.use(k.database)
 		c.send(call{"XQ.LAYOUT", k.name}, func(layout any, _ error) error {
-			if xq.InfoOf(layout).Layout.Shards > 0 {
+			if xqreply.InfoOf(layout).Layout.Shards > 0 {
 				return replacesTopicError(k.name)
 			}
 			return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/backup/merged"
+	"github.com/millrace-io/millrace/server/xq"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -113,7 +114,7 @@ func (l *Loader) keepsTopic(t *merged.Topic) (bool, error) {
 		return false, err
 	}
 	info, err := l.xq().Info(t.Name)
-	if err == nil && hasLayoutOf(info.Layout, t) && len(info.Groups) == 0 && info.Length+info.Scheduled == 0 {
+	if err == nil && hasLayoutOf(xq.SpecOf(info.Layout), t) && len(info.Groups) == 0 && info.Length+info.Scheduled == 0 {
 		return false, nil
 	}
 	return l.keepsExisting(t.Database, t.Name)

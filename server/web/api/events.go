@@ -13,8 +13,8 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/web/loopback"
-	"github.com/millrace-io/millrace/server/xq"
 )
 
 const (
@@ -76,7 +76,7 @@ func (e *events) SendMsg(response any) error {
 // appendJob appends the state of a job. It has no event ID, since a reconnect begins with the current state.
 func appendJob(b []byte, job *millracev1.Job) []byte {
 	b = appendEvent(b, "", job)
-	if (xq.Job{State: job.State}).Active() {
+	if (xqreply.Job{State: job.State}).Active() {
 		return b
 	}
 	return appendEnd(b, job.State)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 // jobs implements the Jobs service. Follow is in jobs_follow.go.
@@ -35,7 +35,7 @@ func (j *jobs) Cancel(ctx context.Context, r *millracev1.CancelJobRequest) (*mil
 
 // visibleJob returns what the caller may see of a job. It omits the revision, against which the
 // holder of a token could test guesses of the error and the consumer.
-func visibleJob(ctx context.Context, job xq.Job) *millracev1.Job {
+func visibleJob(ctx context.Context, job xqreply.Job) *millracev1.Job {
 	m := &millracev1.Job{Id: unlessZero(job.ID), State: job.State, Progress: optionalBytes(job.Progress), Result: optionalBytes(job.Result)}
 	if grantOf(ctx) != nil {
 		return m

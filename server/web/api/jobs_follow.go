@@ -10,6 +10,7 @@ import (
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/xq"
 )
 
@@ -50,7 +51,7 @@ func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServe
 }
 
 // readJob retries while reads are unavailable.
-func (j *jobs) readJob(ctx context.Context, r *millracev1.JobRequest) (xq.Job, error) {
+func (j *jobs) readJob(ctx context.Context, r *millracev1.JobRequest) (xqreply.Job, error) {
 	for {
 		job, err := j.xq(ctx).Job(r.Stream, r.Group, r.Id)
 		if err == nil {

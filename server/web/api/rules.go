@@ -4,7 +4,7 @@ import (
 	"context"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 func (g *groups) Pause(ctx context.Context, r *millracev1.PauseRequest) (*millracev1.PauseResponse, error) {
@@ -20,16 +20,16 @@ func (g *groups) Resume(ctx context.Context, r *millracev1.ResumeRequest) (*mill
 
 // queuesOf returns a stream's groups by name. It returns none if XQ.INFO
 // fails, because listing groups must not need the permission for it.
-func (g *groups) queuesOf(ctx context.Context, stream string) map[string]xq.Group {
+func (g *groups) queuesOf(ctx context.Context, stream string) map[string]xqreply.Group {
 	info, _ := g.xq(ctx).Info(stream)
-	all := make(map[string]xq.Group, len(info.Groups))
+	all := make(map[string]xqreply.Group, len(info.Groups))
 	for _, group := range info.Groups {
 		all[group.Name] = group
 	}
 	return all
 }
 
-func rulesOf(g xq.Group) *millracev1.DeliveryRules {
+func rulesOf(g xqreply.Group) *millracev1.DeliveryRules {
 	for i, word := range g.Settings {
 		g.Settings[i] = textOf(word)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 // redrive returns dead letters to their original groups: a single one, those with the selected causes, or all.
@@ -159,7 +159,7 @@ var errNotRedriven = errors.New("the group's FILTER would skip them, or another 
 
 // complete repeats XQ.REDRIVE, given its first reply, until the range ends or a call fails.
 func (r *redriver) complete(part *redriveRange, reply *redis.Cmd) (int, error) {
-	moved, next, err := xq.RedriveOf(reply)
+	moved, next, err := xqreply.RedriveOf(reply)
 	for next != "" {
 		var n int64
 		n, next, err = r.xq().Redrive(string(r.Stream), string(part.Stream), string(part.Group), next, part.last, deadLetterPage)

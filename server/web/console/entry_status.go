@@ -11,8 +11,8 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
-	"github.com/millrace-io/millrace/server/xq"
 )
 
 // entryStatus is the state of an entry in a group.
@@ -69,7 +69,7 @@ func (r *request) recordedStatuses(p subject, id string) (all []entryStatus) {
 		if !g.IsQueue() || !r.may("XQ.JOB", p.Stream, g.Name, id) {
 			continue
 		}
-		if j, err := r.job(p.To(g.Name), &g, id, deadline); err == nil && j.State != xq.JobUnknown {
+		if j, err := r.job(p.To(g.Name), &g, id, deadline); err == nil && j.State != xqreply.JobUnknown {
 			all = append(all, entryStatus{Group: g.Name}.with(j))
 		}
 	}
@@ -86,7 +86,7 @@ func (s entryStatus) with(j job) entryStatus {
 	}
 	var queued bool
 	s.Details, queued = strings.CutSuffix(s.Details, orFinished)
-	agrees := j.State == xq.JobWaiting && (queued || s.Status == "Undelivered") || j.State == xq.JobRunning && s.Status == "Pending"
+	agrees := j.State == xqreply.JobWaiting && (queued || s.Status == "Undelivered") || j.State == xqreply.JobRunning && s.Status == "Pending"
 	if !agrees {
 		s.Details = j.Status().Meaning
 	}

@@ -6,23 +6,23 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
-	"github.com/millrace-io/millrace/server/xq"
 )
 
 // job is the state of an entry in a work queue. The zero value means that the state is not available.
-type job struct{ xq.Job }
+type job struct{ xqreply.Job }
 
 // jobStatuses has the label, the CSS class and the explanation of each state.
 var jobStatuses = map[string]jobStatus{
-	xq.JobWaiting:   {"Waiting", "", "queued for delivery"},
-	xq.JobRunning:   {"Running", "", "a consumer has it"},
-	xq.JobRetrying:  {"Retrying", "wait", "an attempt failed or timed out"},
-	xq.JobParked:    {"Parked", "harm", "failed permanently, and the group has no dead-letter stream"},
-	xq.JobDone:      {"Done", "", "acknowledged"},
-	xq.JobDead:      {"Dead-lettered", "harm", "moved to the dead-letter queue"},
-	xq.JobCancelled: {"Cancelled", "", "it will not be delivered, but may have run"},
-	xq.JobUnknown:   {"Unknown", "soft", "no record: it may have been acknowledged or skipped, dead-lettered, cancelled or deleted"},
+	xqreply.JobWaiting:   {"Waiting", "", "queued for delivery"},
+	xqreply.JobRunning:   {"Running", "", "a consumer has it"},
+	xqreply.JobRetrying:  {"Retrying", "wait", "an attempt failed or timed out"},
+	xqreply.JobParked:    {"Parked", "harm", "failed permanently, and the group has no dead-letter stream"},
+	xqreply.JobDone:      {"Done", "", "acknowledged"},
+	xqreply.JobDead:      {"Dead-lettered", "harm", "moved to the dead-letter queue"},
+	xqreply.JobCancelled: {"Cancelled", "", "it will not be delivered, but may have run"},
+	xqreply.JobUnknown:   {"Unknown", "soft", "no record: it may have been acknowledged or skipped, dead-lettered, cancelled or deleted"},
 }
 
 type jobStatus struct{ Label, Class, Meaning string }
@@ -31,7 +31,7 @@ type jobStatus struct{ Label, Class, Meaning string }
 func (j job) Status() jobStatus { return jobStatuses[j.State] }
 
 // Unfinished reports whether the job can be cancelled.
-func (j job) Unfinished() bool { return j.Active() || j.State == xq.JobParked }
+func (j job) Unfinished() bool { return j.Active() || j.State == xqreply.JobParked }
 
 // BriefError returns the error, truncated for a row in a list.
 func (j job) BriefError() display.Text { return abridge(display.Text(j.Error), 160) }
@@ -41,14 +41,14 @@ func (j job) BriefError() display.Text { return abridge(display.Text(j.Error), 1
 func (r *request) job(p subject, g *overview.Group, id string, deadline time.Time) (job, error) {
 	j, err := r.xq().Job(string(p.Stream), string(p.Group), id)
 	dead := policyOf(g.Settings).DeadLetters()
-	if err != nil || j.State != xq.JobUnknown || dead == "" || time.Now().After(deadline) {
+	if err != nil || j.State != xqreply.JobUnknown || dead == "" || time.Now().After(deadline) {
 		return job{j}, err
 	}
 	// If the search fails, for example without permission, the job remains unknown.
 	found, _, _ := r.xq().Range(dead, "-", "+", "REV", "COUNT", maxEntryStatuses, "FILTER", "dead-id", id)
 	for _, raw := range found {
 		if l, ok := parseDeadLetter(p.Database, raw); ok && l.subject == p && l.Entry == id {
-			return job{xq.Job{ID: id, State: xq.JobDead, Error: string(l.Reported), DeadID: l.ID}}, nil
+			return job{xqreply.Job{ID: id, State: xqreply.JobDead, Error: string(l.Reported), DeadID: l.ID}}, nil
 		}
 	}
 	return job{j}, nil
@@ -64,7 +64,7 @@ func (r *request) readJobs(p subject, all []pending) (failed bool, _ error) {
 		return false, err
 	}
 	for i, reply := range replies {
-		j, err := xq.JobOf(reply)
+		j, err := xqreply.JobOf(reply)
 		if err != nil && !redisconn.IsReply(err) { // the list works without states, which an older leader lacks
 			return false, err
 		}
