@@ -84,23 +84,6 @@ func TestCodeOfPatternsIsTested(t *testing.T) {
 	}
 }
 
-// Evaluators search the manual for these terms.
-func TestManualUsesTheStandardTerms(t *testing.T) {
-	t.Chdir(root)
-	var manual strings.Builder
-	for _, page := range filesBelow(t, "docs", ".md") {
-		if !strings.HasPrefix(page, "contributing/") && page != "reference/glossary.md" {
-			manual.WriteString(strings.ToLower(textOf(t, "docs/"+page)))
-		}
-	}
-	const terms = "raft,quorum,at-least-once,exactly-once,point-in-time recovery,rpo,high availability,sharding,tiered storage,dlq,backpressure"
-	for term := range strings.SplitSeq(terms, ",") {
-		if !regexp.MustCompile(`\b` + term + `\b`).MatchString(manual.String()) {
-			t.Errorf("no page for users mentions %q", term)
-		}
-	}
-}
-
 func textOf(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)

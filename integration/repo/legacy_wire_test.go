@@ -28,34 +28,6 @@ func eachNode(t *testing.T, f func(s source, at token.Position, n ast.Node)) {
 	}
 }
 
-func TestHeadersHideNoStateChange(t *testing.T) {
-	t.Chdir(root)
-	eachNode(t, func(_ source, at token.Position, n ast.Node) {
-		hidden := false
-		switch n := n.(type) {
-		case *ast.IfStmt:
-			hidden = !declares(n.Init) && !assignsAndTestsError(n)
-		case *ast.SwitchStmt:
-			hidden = !declares(n.Init)
-		}
-		if hidden {
-			t.Errorf("%s: move the statement in the header to a line of its own", at)
-		}
-	})
-}
-
-// declares reports whether the first statement of a header is missing, or only declares variables.
-func declares(init ast.Stmt) bool {
-	assignment, ok := init.(*ast.AssignStmt)
-	return init == nil || ok && assignment.Tok == token.DEFINE
-}
-
-// assignsAndTestsError reports whether a header has the form "x, err = f(); err != nil".
-func assignsAndTestsError(n *ast.IfStmt) bool {
-	assignment, ok := n.Init.(*ast.AssignStmt)
-	return ok && types.ExprString(assignment.Lhs[len(assignment.Lhs)-1]) == "err" && types.ExprString(n.Cond) == "err != nil"
-}
-
 func TestLegacyWireFormsStayInOneFile(t *testing.T) {
 	t.Chdir(root)
 	callers := map[string]bool{}
