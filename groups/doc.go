@@ -110,4 +110,6 @@
 //
 // The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams, feature, filter and trees; keyspace
 // and commands may import it.
+//
+// The exported names of version 0.6.0 keep working. Names added since then may change at any time.
 package groups

@@ -3,6 +3,7 @@ package main
 import (
 	"flag"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -79,6 +80,24 @@ func replacementOf(line string, there []string) string {
 	return ""
 }
 
+// frozen matches the names of the packages whose recorded names stay, but which promise no new ones.
+var frozen = regexp.MustCompile(`^go \w+ \(?\*?(streams|groups|rdb)\.`)
+
+func TestCorePackagesPromiseNoNewNames(t *testing.T) {
+	for line, want := range map[string]bool{
+		"go func rdb.New: func()":                      true,
+		"go method (*groups.Group).New: func()":        true,
+		"go method streams.ID.New: func()":             true,
+		"go field streams.Trim.New: int":               true,
+		"go func server.New: func() *groups.Group":     false,
+		"go func messaging/millrace.New: func() error": false,
+	} {
+		if got := frozen.MatchString(line); got != want {
+			t.Errorf("%s: frozen is %t, want %t", line, got, want)
+		}
+	}
+}
+
 // extend adds the new names to the list, under the version that promises them.
 func extend(t *testing.T, text string, known map[string]bool, there []string) {
 	heading := "\n== " + *promise + "\n"
@@ -88,7 +107,7 @@ func extend(t *testing.T, text string, known map[string]bool, there []string) {
 		text += heading
 	}
 	for _, line := range there {
-		if !known[line] {
+		if !known[line] && !frozen.MatchString(line) {
 			known[line] = true
 			text += line + "\n"
 		}
