@@ -21,9 +21,7 @@ import (
 
 // diffConn is a connection of the differential test. It tracks enough connection state to know how many frames answer each command.
 type diffConn struct {
-	net.Conn
-	r  *bufio.Reader
-	id string // CLIENT ID
+	*frameConn
 
 	multi     bool
 	queue     [][][]byte // commands queued in a transaction
@@ -33,17 +31,30 @@ type diffConn struct {
 	listened  bool     // had a subscription since the messages were last collected
 	waits     [][]byte // the blocked command that has no reply yet
 	ended     bool
-	messages  []*resptest.Frame // messages received since they were last collected
 }
 
 const patience = waittest.Patience
 
 func newDiffConn(addr string, proto wire.Proto) (*diffConn, error) {
+	conn, err := dialFrames(addr, proto)
+	return &diffConn{frameConn: conn, subs: map[string]map[string]bool{}}, err
+}
+
+// frameConn is a connection that returns replies as frames, and keeps pub/sub messages apart from them.
+type frameConn struct {
+	net.Conn
+	r        *bufio.Reader
+	id       string            // CLIENT ID
+	messages []*resptest.Frame // messages received since they were last collected
+}
+
+// dialFrames connects with a protocol version.
+func dialFrames(addr string, proto wire.Proto) (*frameConn, error) {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	s := &diffConn{Conn: conn, r: bufio.NewReader(conn), subs: map[string]map[string]bool{}}
+	s := &frameConn{Conn: conn, r: bufio.NewReader(conn)}
 	id, err := s.ask("CLIENT", "ID")
 	if err != nil {
 		return nil, err
@@ -56,7 +67,7 @@ func newDiffConn(addr string, proto wire.Proto) (*diffConn, error) {
 }
 
 // ask sends a command and returns its single reply.
-func (d *diffConn) ask(words ...string) (*resptest.Frame, error) {
+func (d *frameConn) ask(words ...string) (*resptest.Frame, error) {
 	if _, err := io.WriteString(d, command(words...)); err != nil {
 		return nil, err
 	}
@@ -64,7 +75,7 @@ func (d *diffConn) ask(words ...string) (*resptest.Frame, error) {
 }
 
 // next returns the next frame that is not a message, and buffers any messages before it.
-func (d *diffConn) next() (*resptest.Frame, error) {
+func (d *frameConn) next() (*resptest.Frame, error) {
 	for {
 		if err := d.SetReadDeadline(time.Now().Add(patience)); err != nil {
 			return nil, err

@@ -172,7 +172,7 @@ type found struct {
 
 // verify compares the writer's keys with the model after each possible number of executed steps. The writer continues from the
 // matching state. down is a time at which the server was down.
-func (w *keyWriter) verify(t *testing.T, s *diffConn, down time.Time) {
+func (w *keyWriter) verify(t *testing.T, s *frameConn, down time.Time) {
 	t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -213,7 +213,7 @@ func (w *keyWriter) verify(t *testing.T, s *diffConn, down time.Time) {
 	t.Errorf("%s: the server's state is not what was acknowledged:\n%s", w.name, strings.Join(why[:min(len(why), 8)], "\n"))
 }
 
-func readKey(t *testing.T, s *diffConn, key string) found {
+func readKey(t *testing.T, s *frameConn, key string) found {
 	t.Helper()
 	text, err := s.ask("GET", key)
 	if err != nil {

@@ -63,7 +63,7 @@ func TestKillKeepsKeysAndTransactions(t *testing.T) {
 		sent, acked := progress()
 		cut += sent - acked
 		p = serve(t, dir, args...)
-		s, err := newDiffConn(p.Addr, wire.RESP2)
+		s, err := dialFrames(p.Addr, wire.RESP2)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +103,7 @@ func account(n int) string { return fmt.Sprint("account", n) }
 
 func (a *accounts) open(t *testing.T, addr string) {
 	t.Helper()
-	s, err := newDiffConn(addr, wire.RESP2)
+	s, err := dialFrames(addr, wire.RESP2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func sumOf(f *resptest.Frame) (sum int) {
 }
 
 // verify compares the balances with the transfers recorded in the stream, and those transfers with the acknowledged ones.
-func (a *accounts) verify(t *testing.T, s *diffConn) {
+func (a *accounts) verify(t *testing.T, s *frameConn) {
 	t.Helper()
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -75,7 +75,7 @@ func churnCommand(rng *rand.Rand) []string {
 	return []string{"SET", key(), "x"}
 }
 
-func scanAll(t *testing.T, s *diffConn, rng *rand.Rand, stable int, changes chan<- struct{}) {
+func scanAll(t *testing.T, s *frameConn, rng *rand.Rand, stable int, changes chan<- struct{}) {
 	t.Helper()
 	found := map[string]bool{}
 	calls := 0
@@ -111,9 +111,9 @@ func scanAll(t *testing.T, s *diffConn, rng *rand.Rand, stable int, changes chan
 	}
 }
 
-func mustDial(t *testing.T, p *process) *diffConn {
+func mustDial(t *testing.T, p *process) *frameConn {
 	t.Helper()
-	s, err := newDiffConn(p.Addr, wire.RESP2)
+	s, err := dialFrames(p.Addr, wire.RESP2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func mustDial(t *testing.T, p *process) *diffConn {
 	return s
 }
 
-func mustAsk(t *testing.T, s *diffConn, words ...string) *resptest.Frame {
+func mustAsk(t *testing.T, s *frameConn, words ...string) *resptest.Frame {
 	t.Helper()
 	f, err := s.ask(words...)
 	if err != nil || f.Kind == '-' {

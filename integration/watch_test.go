@@ -92,7 +92,7 @@ type watchedKey struct {
 
 // watcher is a connection of the model.
 type watcher struct {
-	*diffConn
+	*frameConn
 	db      int
 	multi   bool
 	queue   []string
@@ -107,12 +107,12 @@ func (m *watchModel) connect(addr string) {
 	m.t.Helper()
 	m.conns = nil
 	for i := range 4 {
-		s, err := newDiffConn(addr, []wire.Proto{wire.RESP2, wire.RESP3}[i%2])
+		s, err := dialFrames(addr, []wire.Proto{wire.RESP2, wire.RESP3}[i%2])
 		if err != nil {
 			m.t.Fatal(err)
 		}
 		m.t.Cleanup(func() { s.Close() })
-		m.conns = append(m.conns, &watcher{diffConn: s, watches: map[watchKey]watchedKey{}})
+		m.conns = append(m.conns, &watcher{frameConn: s, watches: map[watchKey]watchedKey{}})
 	}
 }
 
