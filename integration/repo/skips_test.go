@@ -5,6 +5,7 @@ import (
 	"go/types"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -53,14 +54,17 @@ type function struct {
 	body *ast.BlockStmt
 }
 
-// functions has the functions of all test files, by name.
+// helpers is the directory of package node.
+const helpers = "integration/node"
+
+// functions has the functions of all test files and of package node, by name.
 type functions map[string][]function
 
 func testFunctions(t *testing.T) functions {
 	all := functions{}
 	for _, s := range sources(t) {
 		for _, decl := range s.syntax.Decls {
-			if f, ok := decl.(*ast.FuncDecl); ok && s.test && f.Recv == nil {
+			if f, ok := decl.(*ast.FuncDecl); ok && (s.test || s.dir == helpers) && f.Recv == nil {
 				all[f.Name.Name] = append(all[f.Name.Name], function{s, f.Body})
 			}
 		}
@@ -88,10 +92,13 @@ func (all functions) markOf(f function) (mark int) {
 			continue
 		}
 		own, _ := heavyCall(call)
-		name := types.ExprString(call.Fun)
-		if name == "needHeavy" {
+		name, dir := types.ExprString(call.Fun), f.dir
+		if helper, is := strings.CutPrefix(name, "node."); is {
+			name, dir = helper, helpers
+		}
+		if name == "NeedHeavy" {
 			own = slices.Index(marks, "suite.Trials")
-		} else if helper, found := all.find(f.dir, name); found && helper.dir == f.dir && helper.body != f.body {
+		} else if helper, found := all.find(dir, name); found && helper.dir == dir && helper.body != f.body {
 			own = all.markOf(helper)
 		}
 		mark = max(mark, own)

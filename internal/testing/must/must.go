@@ -9,3 +9,13 @@ func OK(t testing.TB, err error) {
 		t.Fatal(err)
 	}
 }
+
+// Get takes the results of a call, and returns a function that returns the value. That function fails
+// the test immediately if the call has returned an error.
+func Get[T any](value T, err error) func(t testing.TB) T {
+	return func(t testing.TB) T {
+		t.Helper()
+		OK(t, err)
+		return value
+	}
+}

@@ -1,0 +1,9 @@
+package crash
+
+import (
+	"testing"
+
+	"github.com/millrace-io/millrace/integration/node"
+)
+
+func TestMain(m *testing.M) { node.Main(m) }

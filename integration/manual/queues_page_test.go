@@ -1,0 +1,85 @@
+package manual
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+)
+
+// Every example command on the manual's work queue pages runs, in order.
+func TestExamplesOfWorkQueuesRun(t *testing.T) {
+	t.Parallel()
+	runQueueExamples(t, node.QueuesPage)
+	runQueueExamples(t, node.QueuesReference)
+	runQueueExamples(t, "../../docs/build/jobs.md")
+}
+
+func runQueueExamples(t *testing.T, path string) {
+	page, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := node.NewServer(t, t.TempDir())
+	c := p.Client()
+	n := 0
+	for line := range strings.Lines(string(page)) {
+		command, is := strings.CutPrefix(line, "    > ")
+		if !is {
+			continue
+		}
+		n++
+		var args []any
+		for _, word := range must.Get(commandstest.SplitArgs(strings.TrimSpace(command)))(t) {
+			args = append(args, word)
+		}
+		if err := c.Do(t.Context(), args...).Err(); err != nil {
+			t.Errorf("%s: %v", strings.TrimSpace(command), err)
+		}
+	}
+	if n < 10 {
+		t.Errorf("the page has only %d commands", n)
+	}
+	p.MustStop()
+}
+
+const workerImports = `package main
+import ("context"; "fmt"; "log"; "os/signal"; "syscall"; "time")
+import "github.com/millrace-io/millrace/messaging"
+import "github.com/millrace-io/millrace/messaging/millrace"
+`
+
+// The first Go worker on each page of the manual processes its job.
+func TestWorkerOfThePageRuns(t *testing.T) {
+	node.Trial(t)
+	t.Parallel()
+	for path, job := range map[string][]any{
+		node.QueuesPage:          {"XADD", "jobs", "*", "task", "mail", "to", "ann"},
+		"../../docs/build/go.md": {"XADD", "jobs", "*", "Task", "mail", "To", "ann"},
+	} {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			node.OnStreamAndTopic(t, func(t *testing.T, p *node.Server, _ string) {
+				code := node.CodeOn(t, path, "go", "127.0.0.1:6379", p.Addr)
+				if path == node.QueuesPage {
+					code = workerImports + "func main() {\n" + code + "}\n"
+				}
+				worker := node.RunCode(t, code)
+				c := p.Client()
+				node.MustDo(t, c, job...)
+				line, err := worker.ReadString('\n')
+				if line == "mail eve\n" { // the program's own job
+					line, err = worker.ReadString('\n')
+				}
+				if line != "mail ann\n" {
+					t.Errorf("the worker says %q, %v", line, err)
+				}
+				waittest.Until(t, "the job is acknowledged", func() bool { return must.Get(c.XPending(t.Context(), "jobs", "crew").Result())(t).Count == 0 })
+			})
+		})
+	}
+}
