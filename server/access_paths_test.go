@@ -19,6 +19,7 @@ import (
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // guests are users with rights of one kind each. A cell of rooms is for one of them, in this order.
@@ -102,21 +103,21 @@ var refusals = regexp.MustCompile(`(?i)NOPERM|no permissions|ACL permissions|ACL
 // What a user may do does not depend on the way in.
 func TestOneDoorAfterAnother(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), onHTTP("auto"))
+	p := start(t, newDisk(), servertest.OnHTTP("auto"))
 	c := dial(t, p)
 	for _, key := range []string{"ours", "their"} {
-		c.must(t, "SET "+key+":text hush")
-		c.must(t, "RPUSH "+key+":list 1")
-		c.must(t, "XADD "+key+":jobs 0-1 f hush")
-		c.must(t, "XGROUP CREATE "+key+":jobs crew 0")
+		c.Must(t, "SET "+key+":text hush")
+		c.Must(t, "RPUSH "+key+":list 1")
+		c.Must(t, "XADD "+key+":jobs 0-1 f hush")
+		c.Must(t, "XGROUP CREATE "+key+":jobs crew 0")
 	}
 	calls, err := grpc.NewClient(p.http.addr(), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must.OK(t, err)
 	defer calls.Close()
 	for i, guest := range guests {
-		c.must(t, "ACL SETUSER "+guest.name+" on >x "+guest.rules)
+		c.Must(t, "ACL SETUSER "+guest.name+" on >x "+guest.rules)
 		g := &visitor{t, p, guest.name, dial(t, p), calls}
-		g.must(t, "AUTH "+guest.name+" x")
+		g.Must(t, "AUTH "+guest.name+" x")
 		for _, room := range rooms {
 			said := g.enter(room.door, room.does)
 			if allowed := !refusals.MatchString(said); allowed != (room.allowed[i] == '+') {
@@ -131,7 +132,7 @@ type visitor struct {
 	t    *testing.T
 	p    *process
 	name string
-	*client
+	*servertest.Client
 	calls *grpc.ClientConn
 }
 
@@ -139,11 +140,11 @@ type visitor struct {
 func (v *visitor) enter(door, does string) string {
 	switch door {
 	case "EXEC":
-		v.do(v.t, "MULTI")
-		return fmt.Sprint(v.do(v.t, does), " ", v.do(v.t, "EXEC"))
+		v.Do(v.t, "MULTI")
+		return fmt.Sprint(v.Do(v.t, does), " ", v.Do(v.t, "EXEC"))
 	case "script":
-		must.OK(v.t, v.sendWords(append([]string{"EVAL", "return redis.call(unpack(ARGV))", "0"}, strings.Fields(does)...)...))
-		got, err := v.receive()
+		must.OK(v.t, v.SendWords(append([]string{"EVAL", "return redis.call(unpack(ARGV))", "0"}, strings.Fields(does)...)...))
+		got, err := v.Next()
 		return fmt.Sprint(got, err)
 	case "HTTP", "console":
 		method, path, _ := strings.Cut(does, " ")
@@ -156,7 +157,7 @@ func (v *visitor) enter(door, does string) string {
 	case "gRPC":
 		return v.call(does)
 	}
-	return fmt.Sprint(v.do(v.t, does))
+	return fmt.Sprint(v.Do(v.t, does))
 }
 
 func (v *visitor) ask(method, path string) string {

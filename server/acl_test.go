@@ -16,14 +16,15 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // A blocked client whose permission is revoked gets NOPERM. The new data remains available to other clients.
 func TestBlockedCommandRechecksPermissions(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), inPartitions(3))
+	p := start(t, newDisk(), servertest.InPartitions(3))
 	c := dial(t, p)
-	c.must(t, "XGROUP CREATE jobs crew 0 MKSTREAM")
+	c.Must(t, "XGROUP CREATE jobs crew 0 MKSTREAM")
 	for _, row := range []struct{ command, revoke, write, read string }{
 		{"BLPOP list 0", "resetkeys", "RPUSH list x", "LPOP list"},
 		{"BLPOP list 0", "-blpop", "RPUSH list x", "LPOP list"},
@@ -34,21 +35,21 @@ func TestBlockedCommandRechecksPermissions(t *testing.T) {
 		{"XREAD BLOCK 0 STREAMS a b c news $ $ $ $", "-@read", "XADD news * f v", "XRANGE news - + COUNT 1"},
 		{"XREADGROUP GROUP crew ann BLOCK 0 STREAMS jobs >", "resetkeys %W~jobs", "XADD jobs * f v", "XREADGROUP GROUP crew bob COUNT 1 STREAMS jobs >"},
 	} {
-		c.must(t, "ACL SETUSER u reset on nopass ~* +@all")
+		c.Must(t, "ACL SETUSER u reset on nopass ~* +@all")
 		waiter := dial(t, p)
-		waiter.must(t, "AUTH u x")
-		must.OK(t, waiter.send(row.command))
+		waiter.Must(t, "AUTH u x")
+		must.OK(t, waiter.SendLines(row.command))
 		p.blocked(t, 1)
-		c.must(t, "ACL SETUSER u "+row.revoke)
-		c.must(t, row.write)
-		if got, err := waiter.receive(); err != nil || !strings.HasPrefix(fmt.Sprint(got), "NOPERM ") {
+		c.Must(t, "ACL SETUSER u "+row.revoke)
+		c.Must(t, row.write)
+		if got, err := waiter.Next(); err != nil || !strings.HasPrefix(fmt.Sprint(got), "NOPERM ") {
 			t.Errorf("%s, then %s: %v, %v", row.command, row.revoke, got, err)
 		}
-		if got := c.must(t, row.read); got == nil || fmt.Sprint(got) == "[]" {
+		if got := c.Must(t, row.read); got == nil || fmt.Sprint(got) == "[]" {
 			t.Errorf("%s, then %s: the denied client consumed the data", row.command, row.revoke)
 		}
 	}
-	if denied := fmt.Sprint(c.must(t, "ACL LOG")); !strings.Contains(denied, "blpop") {
+	if denied := fmt.Sprint(c.Must(t, "ACL LOG")); !strings.Contains(denied, "blpop") {
 		t.Errorf("ACL LOG lacks the denied BLPOP: %s", denied)
 	}
 }
@@ -58,38 +59,38 @@ func TestRevocationClosesConnection(t *testing.T) {
 	t.Parallel()
 	p := start(t, newDisk())
 	c := dial(t, p)
-	c.must(t, "RPUSH other x")
+	c.Must(t, "RPUSH other x")
 	for _, row := range []struct{ command, revoke string }{
 		{"MONITOR", "SETUSER u -monitor"},
 		{"SUBSCRIBE news", "SETUSER u resetchannels"},
 		{"BLPOP list 0", "DELUSER u"},
 		{"PING", "DELUSER u"},
 	} {
-		c.must(t, "ACL SETUSER u reset on nopass ~* &* +@all")
+		c.Must(t, "ACL SETUSER u reset on nopass ~* &* +@all")
 		revoked := dial(t, p)
-		revoked.must(t, "AUTH u x")
-		must.OK(t, revoked.send(row.command))
+		revoked.Must(t, "AUTH u x")
+		must.OK(t, revoked.SendLines(row.command))
 		if strings.HasPrefix(row.command, "BLPOP") {
 			p.blocked(t, 1)
-		} else if _, err := revoked.receive(); err != nil {
+		} else if _, err := revoked.Next(); err != nil {
 			t.Fatal(err)
 		}
-		c.must(t, "ACL "+row.revoke)
-		c.must(t, "RPUSH list x")
-		if got, err := revoked.receive(); err != io.EOF {
+		c.Must(t, "ACL "+row.revoke)
+		c.Must(t, "RPUSH list x")
+		if got, err := revoked.Next(); err != io.EOF {
 			t.Errorf("%s, then %s: %v, %v", row.command, row.revoke, got, err)
 		}
-		if got := c.must(t, "LPOP list"); got != "x" {
+		if got := c.Must(t, "LPOP list"); got != "x" {
 			t.Errorf("%s, then %s: the closed connection consumed the element", row.command, row.revoke)
 		}
 	}
 }
 
 // lastSeen returns the node's client report, and the address and name of each user's most recent client.
-func lastSeen(t *testing.T, c *client) (report overview.Clients, addrs map[string]string) {
+func lastSeen(t *testing.T, c *servertest.Client) (report overview.Clients, addrs map[string]string) {
 	t.Helper()
 	var nodes []overview.Clients
-	text, _ := c.must(t, "MILLRACE CLIENTS").(string)
+	text, _ := c.Must(t, "MILLRACE CLIENTS").(string)
 	must.OK(t, json.Unmarshal([]byte(text), &nodes))
 	addrs = map[string]string{}
 	for _, s := range nodes[0].Seen {
@@ -105,26 +106,26 @@ func TestNodeRecordsWhenUsersWereLastSeen(t *testing.T) {
 	p := start(t, disk)
 	first := dial(t, p)
 	for _, user := range []string{"ops", "gone", "other", "never", "deleted"} {
-		first.must(t, "ACL SETUSER "+user+" on >x ~* &* +@all")
+		first.Must(t, "ACL SETUSER "+user+" on >x ~* &* +@all")
 	}
 	want := map[string]string{"default": first.Conn.LocalAddr().String() + " "}
 	ops := dial(t, p)
-	ops.must(t, "AUTH ops x") // not attributed to the default user
+	ops.Must(t, "AUTH ops x") // not attributed to the default user
 	want["ops"] = ops.Conn.LocalAddr().String() + " "
 	for _, user := range []string{"gone", "deleted"} {
 		c := dial(t, p)
-		c.must(t, "AUTH "+user+" x")
-		c.must(t, "CLIENT SETNAME worker")
+		c.Must(t, "AUTH "+user+" x")
+		c.Must(t, "CLIENT SETNAME worker")
 		if user == "gone" {
 			want["gone"] = c.Conn.LocalAddr().String() + " worker"
-			c.must(t, "AUTH other x")
+			c.Must(t, "AUTH other x")
 			want["other"] = c.Conn.LocalAddr().String() + " worker"
 		}
 		c.Conn.Close()
 	}
 	probe := dial(t, p) // a TCP health check, which sends no command
 	probe.Conn.Close()
-	ops.must(t, "ACL DELUSER deleted")
+	ops.Must(t, "ACL DELUSER deleted")
 	waittest.Until(t, "the clients have disconnected", func() bool { return p.front.Clients() == 2 })
 	before, got := lastSeen(t, ops)
 	if !maps.Equal(got, want) {
@@ -133,7 +134,7 @@ func TestNodeRecordsWhenUsersWereLastSeen(t *testing.T) {
 	must.OK(t, p.stop(t))
 	p = start(t, disk)
 	ops = dial(t, p)
-	ops.must(t, "AUTH ops x")
+	ops.Must(t, "AUTH ops x")
 	want["ops"] = ops.Conn.LocalAddr().String() + " "
 	after, got := lastSeen(t, ops)
 	if !maps.Equal(got, want) || !after.Since.Equal(before.Since) || after.Since.IsZero() {
@@ -156,9 +157,9 @@ func TestPasswordIsChangedOnAllNodes(t *testing.T) {
 	ping := func(p *process, password string) any {
 		c := dial(t, p)
 		if password != "" {
-			c.do(t, "AUTH "+password)
+			c.Do(t, "AUTH "+password)
 		}
-		return c.do(t, "PING")
+		return c.Do(t, "PING")
 	}
 	before := "old"
 	for i, password := range []string{"new", "old", ""} {
@@ -167,9 +168,9 @@ func TestPasswordIsChangedOnAllNodes(t *testing.T) {
 			at, other = second, first
 		}
 		c := dial(t, at)
-		c.must(t, "AUTH "+before)
-		must.OK(t, c.sendWords("CONFIG", "SET", "requirepass", password))
-		if got, err := c.receive(); got != "OK" {
+		c.Must(t, "AUTH "+before)
+		must.OK(t, c.SendWords("CONFIG", "SET", "requirepass", password))
+		if got, err := c.Next(); got != "OK" {
 			t.Fatal(got, err)
 		}
 		for _, p := range []*process{at, other} {
@@ -187,26 +188,26 @@ func TestMistypedSecretsAreRedacted(t *testing.T) {
 	t.Parallel()
 	p := start(t, newDisk(), func(c *config.Config) { c.SlowlogLogSlowerThan = 0 })
 	monitor, c := dial(t, p), dial(t, p)
-	monitor.must(t, "MONITOR")
+	monitor.Must(t, "MONITOR")
 	for _, command := range []string{
 		"CONFIG SET cluster-secret hush", "CONFIG SET requirepas hush", "CONFIG SET hush requirepass", "CONFIG SET masterauth hush", "CONFIG SET timeout 7 timeout",
 		"ACL SETUSER u (>hush +get)", "ACL SETUSER u (+get >hush )", "ACL SETUSER u (+get ~a >hush", "ACL SETUSER >hush u", "ACL SETUSER u +hush", "ACL SETUSER u hush",
 		"ACL DRYRUN default AUTH hush", "ACL DRYRUN default CONFIG SET requirepass hush",
 		"HELLO AUTH u hush", "HELLO 3 AUTH hush", "HELLO hush", "HELLO 3 AUTH setname hush", "AUTH hush hush", "AUTH u hush",
 	} {
-		c.do(t, command)
+		c.Do(t, command)
 	}
-	c.must(t, "CONFIG SET timeout 7")
-	c.must(t, "ACL SETUSER u on +get (+set ~a*)")
-	c.must(t, "ECHO end")
+	c.Must(t, "CONFIG SET timeout 7")
+	c.Must(t, "ACL SETUSER u on +get (+set ~a*)")
+	c.Must(t, "ECHO end")
 	var seen strings.Builder
 	for !strings.Contains(seen.String(), `"end"`) {
-		line, err := monitor.receive()
+		line, err := monitor.Next()
 		must.OK(t, err)
 		fmt.Fprintln(&seen, line)
 	}
 	for name, text := range map[string]string{
-		"MONITOR": seen.String(), "SLOWLOG": fmt.Sprint(c.must(t, "SLOWLOG GET -1")), "the overview": fmt.Sprint(c.must(t, "MILLRACE OVERVIEW")),
+		"MONITOR": seen.String(), "SLOWLOG": fmt.Sprint(c.Must(t, "SLOWLOG GET -1")), "the overview": fmt.Sprint(c.Must(t, "MILLRACE OVERVIEW")),
 	} {
 		if strings.Contains(text, "hush") {
 			t.Errorf("%s leaks a secret: %s", name, text)

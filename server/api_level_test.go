@@ -11,11 +11,12 @@ import (
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 func TestAPIListsSchedulesBelowTheLevelOfCron(t *testing.T) {
 	t.Parallel()
-	p := upgradedFrom(t, 4, onHTTP("127.0.0.1:0"))
+	p := upgradedFrom(t, 4, servertest.OnHTTP("127.0.0.1:0"))
 	conn, err := grpc.NewClient(p.http.addr(), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must.OK(t, err)
 	defer conn.Close()
@@ -33,8 +34,8 @@ func TestAPIListsSchedulesBelowTheLevelOfCron(t *testing.T) {
 
 func TestAPIExplainsJobsBelowTheirLevel(t *testing.T) {
 	t.Parallel()
-	p := upgradedFrom(t, 5, onHTTP("127.0.0.1:0"))
-	dial(t, p).expect(t, `XADD jobs 1 f v
+	p := upgradedFrom(t, 5, servertest.OnHTTP("127.0.0.1:0"))
+	dial(t, p).Expect(t, `XADD jobs 1 f v
 		XGROUP CREATE jobs g 0
 		XQ.SET jobs GROUP g ACKWAIT 600000
 		XREADGROUP GROUP g ann STREAMS jobs >`)
@@ -42,8 +43,8 @@ func TestAPIExplainsJobsBelowTheirLevel(t *testing.T) {
 	for _, call := range []string{
 		"jobs/1-0/cancel", "groups/g/acknowledge?ids=1-0&results=r", "groups/g/extend?consumer=ann&ids=1-0&progress=p",
 	} {
-		r.says(r.open("/v1/streams/jobs/"+call, url.Values{}), "cluster upgrade", true)
+		r.Says(r.Open("/v1/streams/jobs/"+call, url.Values{}), "cluster upgrade", true)
 	}
-	r.submits("/job/cancel?key=jobs", "id=1-0&yes=1", "cluster upgrade")
-	r.shows("/v1/streams/jobs/groups/g/jobs/1-0", `"state": "running"`)
+	r.Submits("/job/cancel?key=jobs", "id=1-0&yes=1", "cluster upgrade")
+	r.Shows("/v1/streams/jobs/groups/g/jobs/1-0", `"state": "running"`)
 }

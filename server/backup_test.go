@@ -24,6 +24,7 @@ import (
 	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -31,12 +32,12 @@ func TestManualBackupPausesUnlessFast(t *testing.T) {
 	t.Parallel()
 	var lines bytes.Buffer
 	p := run(t, func() (*Node, error) {
-		return OpenFS(newDisk(), testConfig(), slog.New(slog.NewTextHandler(&lines, nil)))
+		return OpenFS(newDisk(), servertest.Config(), slog.New(slog.NewTextHandler(&lines, nil)))
 	}).awaitReady(t)
 	c := dial(t, p)
-	c.must(t, "SET k v")
+	c.Must(t, "SET k v")
 	for _, command := range []string{"MILLRACE BACKUP", "MILLRACE BACKUP FAST"} {
-		part := c.must(t, fmt.Sprint("MILLRACE BACKUP ", c.must(t, command)))
+		part := c.Must(t, fmt.Sprint("MILLRACE BACKUP ", c.Must(t, command)))
 		content, err := ExamineBackup(strings.NewReader(fmt.Sprint(part)))
 		if err != nil || content.Keys != 1 {
 			t.Errorf("%s: %+v, %v", command, content, err)
@@ -74,22 +75,22 @@ func TestAutomaticBackup(t *testing.T) {
 	must.OK(t, disk.MkdirAll(backupDir, 0o700))
 	p := start(t, disk)
 	c := dial(t, p)
-	if reply := fmt.Sprint(c.do(t, "MILLRACE BACKUP NOW")); !strings.Contains(reply, "ERR backup-to is not set") {
+	if reply := fmt.Sprint(c.Do(t, "MILLRACE BACKUP NOW")); !strings.Contains(reply, "ERR backup-to is not set") {
 		t.Error(reply)
 	}
-	if reply := fmt.Sprint(c.do(t, "CONFIG SET backup-to /none")); !strings.Contains(reply, "cannot access the backup location") {
+	if reply := fmt.Sprint(c.Do(t, "CONFIG SET backup-to /none")); !strings.Contains(reply, "cannot access the backup location") {
 		t.Errorf("missing directory: %s", reply)
 	}
 	for i := range 100 {
-		c.must(t, fmt.Sprintf("SETRANGE large%d 10000 x", i))
+		c.Must(t, fmt.Sprintf("SETRANGE large%d 10000 x", i))
 	}
-	c.must(t, "CONFIG SET backup-to "+backupDir)
+	c.Must(t, "CONFIG SET backup-to "+backupDir)
 	waittest.Until(t, "a backup is complete", func() bool { return onlyBackup(t, disk) != nil })
 	if content := onlyBackup(t, disk); content.Keys != 100 {
 		t.Errorf("the backup contains %d keys, want 100", content.Keys)
 	}
 	waittest.Until(t, "INFO reports the backup", func() bool {
-		info := fmt.Sprint(c.must(t, "INFO persistence"))
+		info := fmt.Sprint(c.Must(t, "INFO persistence"))
 		return strings.Contains(info, "backup_in_progress:0") && strings.Contains(info, "backup_last_status:ok") && strings.Contains(info, "backup_last_file:millrace-")
 	})
 	upToDate := func() bool {
@@ -104,7 +105,7 @@ func TestAutomaticBackup(t *testing.T) {
 	if !upToDate() {
 		t.Error("the backup is reported as stale although no data changed")
 	}
-	c.must(t, "SET k v")
+	c.Must(t, "SET k v")
 	if upToDate() {
 		t.Error("the backup is reported as up to date after a write")
 	}
@@ -116,14 +117,14 @@ func TestStartupValidatesBackupSettings(t *testing.T) {
 		"backup-to":  func(c *config.Config) { c.BackupTo = "s3:///no-bucket" },
 		"backup-key": func(c *config.Config) { c.BackupKey = "AGE-SECRET-KEY-1SESAME" },
 	} {
-		err := launch(t, newDisk(), testConfig(change)).wait(t)
+		err := launch(t, newDisk(), servertest.Config(change)).wait(t)
 		if invalid, ok := errors.AsType[*config.Error](err); !ok || invalid.Origin != setting {
 			t.Errorf("with an invalid %s: %v", setting, err)
 		}
 	}
 	p := start(t, newDisk(), func(c *config.Config) { c.BackupTo = "/none" })
 	waittest.Until(t, "INFO reports the failure", func() bool {
-		return strings.Contains(fmt.Sprint(dial(t, p).must(t, "INFO persistence")), "backup_last_status:err")
+		return strings.Contains(fmt.Sprint(dial(t, p).Must(t, "INFO persistence")), "backup_last_status:err")
 	})
 }
 
@@ -151,8 +152,8 @@ func startBackupCluster(t *testing.T, disk vfs.FS) (nodes []*backupNode) {
 	for i := range 3 {
 		bus, b := fmt.Sprintf("n%d:7000", i), new(backupNode)
 		b.ahead.Store(int64(24 * time.Hour))
-		c := testConfig(clustered(nil), func(c *config.Config) {
-			c.Dir, c.Addr, c.ClusterAddr, c.Listener, c.Partitions = fmt.Sprint(dataDir, i), fmt.Sprintf("n%d:6379", i), bus, config.ListenerRedcon, 1
+		c := servertest.Config(clustered(nil), func(c *config.Config) {
+			c.Dir, c.Addr, c.ClusterAddr, c.Listener, c.Partitions = fmt.Sprint(servertest.DataDir, i), fmt.Sprintf("n%d:6379", i), bus, config.ListenerRedcon, 1
 			if i > 0 {
 				c.Join = "n0:7000"
 			}
@@ -217,7 +218,7 @@ func TestNextNodeBacksUp(t *testing.T) {
 }
 
 func TestEveryNodeShowsTheNewestBackup(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		disk := newDisk()
 		must.OK(t, disk.MkdirAll(backupDir, 0o700))
 		nodes := startBackupCluster(t, disk)

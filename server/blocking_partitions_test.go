@@ -9,10 +9,12 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // spreadNames returns names of streams that are all in different partitions, of four.
@@ -30,21 +32,21 @@ func spreadNames(t *testing.T) []string {
 	return names
 }
 
-func groupsOn(t *testing.T, c *client, names []string) {
+func groupsOn(t *testing.T, c *servertest.Client, names []string) {
 	t.Helper()
 	for _, name := range names {
-		c.must(t, "XGROUP CREATE "+name+" g 0 MKSTREAM")
+		c.Must(t, "XGROUP CREATE "+name+" g 0 MKSTREAM")
 	}
 }
 
-func sendAll(t *testing.T, c *client, commands ...string) {
+func sendAll(t *testing.T, c *servertest.Client, commands ...string) {
 	t.Helper()
-	must.OK(t, c.send(commands...))
+	must.OK(t, c.SendLines(commands...))
 }
 
-func wants(t *testing.T, c *client, want any) {
+func wants(t *testing.T, c *servertest.Client, want any) {
 	t.Helper()
-	if got, err := c.receive(); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := c.Next(); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v; want %v", got, err, want)
 	}
 }
@@ -52,7 +54,7 @@ func wants(t *testing.T, c *client, want any) {
 // A reader of streams in several partitions waits once. It gets the first entry that comes to any
 // of them, and can send its next command.
 func TestReaderWaitsInAllPartitions(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	names := spreadNames(t)
 	c, w := dial(t, p), dial(t, p)
 	groupsOn(t, c, names)
@@ -68,16 +70,16 @@ func TestReaderWaitsInAllPartitions(t *testing.T) {
 			if strings.HasPrefix(read, "XREADGROUP") {
 				id = fmt.Sprint(i+1, "-2")
 				// The entry that XREAD returned is still new to the group.
-				c.must(t, "XGROUP SETID "+name+" g $")
+				c.Must(t, "XGROUP SETID "+name+" g $")
 			} else {
 				for _, n := range names {
-					c.must(t, "XGROUP SETID "+n+" g $")
+					c.Must(t, "XGROUP SETID "+n+" g $")
 				}
 			}
-			c.must(t, "XADD "+name+" "+id+" f v")
+			c.Must(t, "XADD "+name+" "+id+" f v")
 			wants(t, w, []any{entries(name, id, "v")})
 			wants(t, w, "next")
-			c.must(t, "XGROUP SETID "+name+" g $")
+			c.Must(t, "XGROUP SETID "+name+" g $")
 			p.blocked(t, 0)
 		}
 	}
@@ -87,7 +89,7 @@ func TestReaderWaitsInAllPartitions(t *testing.T) {
 // acknowledged in the end.
 func TestEntriesOfSeveralPartitionsAreDeliveredOnce(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	names := spreadNames(t)
 	c := dial(t, p)
 	groupsOn(t, c, names)
@@ -97,8 +99,8 @@ func TestEntriesOfSeveralPartitionsAreDeliveredOnce(t *testing.T) {
 		w := dial(t, p)
 		read := fmt.Sprint("XREADGROUP GROUP g w", i, " COUNT 1 BLOCK 0 STREAMS ", strings.Join(names, " "), " > > > >")
 		go func() {
-			for w.send(read) == nil {
-				v, err := w.receive()
+			for w.SendLines(read) == nil {
+				v, err := w.Next()
 				if err != nil {
 					return
 				}
@@ -112,7 +114,7 @@ func TestEntriesOfSeveralPartitionsAreDeliveredOnce(t *testing.T) {
 	for i := range rounds {
 		for _, name := range names {
 			id := fmt.Sprint(i+1, "-0")
-			c.must(t, "XADD "+name+" "+id+" f v")
+			c.Must(t, "XADD "+name+" "+id+" f v")
 			want[name+" "+id] = true
 		}
 	}
@@ -125,7 +127,7 @@ func TestEntriesOfSeveralPartitionsAreDeliveredOnce(t *testing.T) {
 	}
 	p.blocked(t, workers)
 	for _, name := range names {
-		pending := c.must(t, "XPENDING "+name+" g").([]any)
+		pending := c.Must(t, "XPENDING "+name+" g").([]any)
 		if pending[0] != int64(rounds) {
 			t.Errorf("%s: %v pending, want %d", name, pending[0], rounds)
 		}
@@ -134,30 +136,30 @@ func TestEntriesOfSeveralPartitionsAreDeliveredOnce(t *testing.T) {
 
 // A wait can end in several ways without an entry.
 func TestWaitInSeveralPartitionsEnds(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	names := spreadNames(t)
 	c, w := dial(t, p), dial(t, p)
 	groupsOn(t, c, names)
 	all := strings.Join(names, " ")
-	id := w.must(t, "CLIENT ID")
+	id := w.Must(t, "CLIENT ID")
 	for _, read := range []string{"XREAD BLOCK %d STREAMS " + all + " $ $ $ $", "XREADGROUP GROUP g c BLOCK %d STREAMS " + all + " > > > >"} {
 		forEver := fmt.Sprintf(read, 0)
-		if v := w.must(t, fmt.Sprintf(read, 20)); v != nil {
+		if v := w.Must(t, fmt.Sprintf(read, 20)); v != nil {
 			t.Errorf("timeout: %v", v)
 		}
 		sendAll(t, w, forEver)
 		p.blocked(t, 1)
-		if v := c.must(t, fmt.Sprint("CLIENT UNBLOCK ", id)); v != int64(1) {
+		if v := c.Must(t, fmt.Sprint("CLIENT UNBLOCK ", id)); v != int64(1) {
 			t.Errorf("CLIENT UNBLOCK: %v", v)
 		}
 		wants(t, w, nil)
 		sendAll(t, w, forEver)
 		p.blocked(t, 1)
-		if v := c.must(t, fmt.Sprint("CLIENT UNBLOCK ", id, " ERROR")); v != int64(1) {
+		if v := c.Must(t, fmt.Sprint("CLIENT UNBLOCK ", id, " ERROR")); v != int64(1) {
 			t.Errorf("CLIENT UNBLOCK ERROR: %v", v)
 		}
-		wants(t, w, errReply("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
-		if v := c.must(t, fmt.Sprint("CLIENT UNBLOCK ", id)); v != int64(0) {
+		wants(t, w, resptest.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
+		if v := c.Must(t, fmt.Sprint("CLIENT UNBLOCK ", id)); v != int64(0) {
 			t.Errorf("CLIENT UNBLOCK of one that does not wait: %v", v)
 		}
 		gone := dial(t, p)
@@ -168,42 +170,42 @@ func TestWaitInSeveralPartitionsEnds(t *testing.T) {
 	}
 	sendAll(t, w, "XREADGROUP GROUP g c BLOCK 0 STREAMS "+all+" > > > >")
 	p.blocked(t, 1)
-	c.must(t, "XGROUP DESTROY "+names[2]+" g")
-	wants(t, w, errReply("NOGROUP No such key '"+names[2]+"' or consumer group 'g' in XREADGROUP with GROUP option"))
+	c.Must(t, "XGROUP DESTROY "+names[2]+" g")
+	wants(t, w, resptest.Error("NOGROUP No such key '"+names[2]+"' or consumer group 'g' in XREADGROUP with GROUP option"))
 	p.blocked(t, 0)
 }
 
 // An error of one partition is returned before another partition delivers anything, or creates a
 // consumer.
 func TestErrorComesBeforeDelivery(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	names := spreadNames(t)
 	c := dial(t, p)
 	groupsOn(t, c, names[:3])
 	for _, name := range names {
-		c.must(t, "XADD "+name+" 1-1 f v")
+		c.Must(t, "XADD "+name+" 1-1 f v")
 	}
-	missing := func(name string) errReply {
-		return errReply("NOGROUP No such key '" + name + "' or consumer group 'g' in XREADGROUP with GROUP option")
+	missing := func(name string) resptest.Error {
+		return resptest.Error("NOGROUP No such key '" + name + "' or consumer group 'g' in XREADGROUP with GROUP option")
 	}
 	all := " STREAMS " + strings.Join(names, " ") + " > > > >"
 	for _, options := range []string{"", " BLOCK 0", " MAXCOUNT 1", " MAXCOUNT 1 BLOCK 0"} {
-		if got := c.do(t, "XREADGROUP GROUP g c"+options+all); got != missing(names[3]) {
+		if got := c.Do(t, "XREADGROUP GROUP g c"+options+all); got != missing(names[3]) {
 			t.Errorf("%s: %v", options, got)
 		}
 	}
 	for _, name := range names[:3] {
-		if got := c.must(t, "XINFO CONSUMERS "+name+" g"); len(got.([]any)) != 0 {
+		if got := c.Must(t, "XINFO CONSUMERS "+name+" g"); len(got.([]any)) != 0 {
 			t.Errorf("%s has consumers %v", name, got)
 		}
 	}
-	c.must(t, "XGROUP DESTROY "+names[1]+" g")
-	if got := c.do(t, "XREADGROUP GROUP g c STREAMS "+names[3]+" "+names[0]+" "+names[1]+" > > >"); got != missing(names[3]) {
+	c.Must(t, "XGROUP DESTROY "+names[1]+" g")
+	if got := c.Do(t, "XREADGROUP GROUP g c STREAMS "+names[3]+" "+names[0]+" "+names[1]+" > > >"); got != missing(names[3]) {
 		t.Errorf("of two errors the reply is %v", got)
 	}
-	c.must(t, "XGROUP CREATE "+names[1]+" g 0")
-	c.must(t, "XGROUP CREATE "+names[3]+" g 0")
-	if got := c.must(t, "XREADGROUP GROUP g c MAXCOUNT 3"+all); len(got.([]any)) != 3 {
+	c.Must(t, "XGROUP CREATE "+names[1]+" g 0")
+	c.Must(t, "XGROUP CREATE "+names[3]+" g 0")
+	if got := c.Must(t, "XREADGROUP GROUP g c MAXCOUNT 3"+all); len(got.([]any)) != 3 {
 		t.Errorf("three of four: %v", got)
 	}
 }
@@ -212,7 +214,7 @@ func TestErrorComesBeforeDelivery(t *testing.T) {
 // all at the same time. So its limits hold, and no entry is lost or delivered twice.
 func TestLimitsHoldForReadersOfSeveralPartitions(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	names := spreadNames(t)
 	c := dial(t, p)
 	groupsOn(t, c, names)
@@ -222,8 +224,8 @@ func TestLimitsHoldForReadersOfSeveralPartitions(t *testing.T) {
 		w := dial(t, p)
 		read := fmt.Sprint("XREADGROUP GROUP g w", i, " MAXCOUNT 1 BLOCK 0 STREAMS ", strings.Join(names, " "), " > > > >")
 		go func() {
-			for w.send(read) == nil {
-				v, err := w.receive()
+			for w.SendLines(read) == nil {
+				v, err := w.Next()
 				if err != nil {
 					return
 				}
@@ -238,7 +240,7 @@ func TestLimitsHoldForReadersOfSeveralPartitions(t *testing.T) {
 			pipe = append(pipe, fmt.Sprint("XADD ", name, " ", i+1, "-0 f v"))
 			missing[fmt.Sprint(name, " ", i+1, "-0")] = true
 		}
-		c.pipe(t, pipe)
+		c.Exchange(t, pipe...)
 	}
 	for len(missing) > 0 {
 		ids := <-got // if an entry is lost, the test runs into its deadline
@@ -267,21 +269,21 @@ func idsOf(v any) (ids []string) {
 
 // BLPOP with keys in several partitions pops from the first key that has an element. If none has, it waits for all, once.
 func TestPopFromSeveralPartitions(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	names := spreadNames(t)
 	c, w := dial(t, p), dial(t, p)
 	all := strings.Join(names, " ")
-	c.must(t, "SET "+names[3]+" x")
+	c.Must(t, "SET "+names[3]+" x")
 	for i := 2; i >= 0; i-- {
-		c.must(t, fmt.Sprint("RPUSH ", names[i], " ", i))
+		c.Must(t, fmt.Sprint("RPUSH ", names[i], " ", i))
 	}
 	for i, name := range names[:3] {
 		sendAll(t, c, "BLPOP "+all+" 0")
 		wants(t, c, []any{name, fmt.Sprint(i)})
 	}
 	sendAll(t, c, "BLPOP "+all+" 0")
-	wants(t, c, errReply("WRONGTYPE Operation against a key holding the wrong kind of value"))
-	c.must(t, "DEL "+names[3])
+	wants(t, c, resptest.Error("WRONGTYPE Operation against a key holding the wrong kind of value"))
+	c.Must(t, "DEL "+names[3])
 	for i, name := range names {
 		for command, want := range map[string]any{
 			"BRPOP " + all + " 0":                               []any{name, "v"},
@@ -289,7 +291,7 @@ func TestPopFromSeveralPartitions(t *testing.T) {
 		} {
 			sendAll(t, w, command, "ECHO next")
 			p.blocked(t, 1)
-			c.must(t, "RPUSH "+name+" v")
+			c.Must(t, "RPUSH "+name+" v")
 			wants(t, w, want)
 			wants(t, w, "next")
 			p.blocked(t, 0)
@@ -298,10 +300,10 @@ func TestPopFromSeveralPartitions(t *testing.T) {
 	for _, name := range names {
 		sendAll(t, w, "BZPOPMIN "+all+" 0")
 		p.blocked(t, 1)
-		c.must(t, "ZADD "+name+" 1 m")
+		c.Must(t, "ZADD "+name+" 1 m")
 		wants(t, w, []any{name, "m", "1"})
 	}
-	if v := w.must(t, "BLPOP "+all+" 0.02"); v != nil {
+	if v := w.Must(t, "BLPOP "+all+" 0.02"); v != nil {
 		t.Errorf("timeout: %v", v)
 	}
 }
@@ -309,15 +311,15 @@ func TestPopFromSeveralPartitions(t *testing.T) {
 // Many workers wait for the same lists, and each element goes to one of them.
 func TestElementsOfSeveralPartitionsArePoppedOnce(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	names := spreadNames(t)
 	const workers, rounds = 8, 40
 	got := make(chan string, workers*rounds*len(names))
 	for range workers {
 		w := dial(t, p)
 		go func() {
-			for w.send("BLPOP "+strings.Join(names, " ")+" 0") == nil {
-				v, err := w.receive()
+			for w.SendLines("BLPOP "+strings.Join(names, " ")+" 0") == nil {
+				v, err := w.Next()
 				if err != nil {
 					return
 				}
@@ -328,7 +330,7 @@ func TestElementsOfSeveralPartitionsArePoppedOnce(t *testing.T) {
 	c, want := dial(t, p), map[string]bool{}
 	for i := range rounds {
 		for _, name := range names {
-			c.must(t, fmt.Sprint("LPUSH ", name, " ", i))
+			c.Must(t, fmt.Sprint("LPUSH ", name, " ", i))
 			want[fmt.Sprintf("[%s %d]", name, i)] = true
 		}
 	}
@@ -366,7 +368,7 @@ func (s *slow) arrive() {
 // CLIENT UNBLOCK may come when the request waits in one partition and has not reached the others
 // yet. The client gets a null reply, and stays connected.
 func TestUnblockWhileOnlyOnePartitionWaits(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	for _, row := range []struct {
 		withError bool
 		want      string

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -17,21 +19,21 @@ func TestReplayIsSilent(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
 	reader, writer := dial(t, p), dial(t, p)
-	writer.must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	writer.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
 	for range 20 {
-		must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
+		must.OK(t, reader.SendLines("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 		p.blocked(t, 1)
-		writer.must(t, "XADD s * f v")
-		if v, err := reader.receive(); err != nil || v == nil {
+		writer.Must(t, "XADD s * f v")
+		if v, err := reader.Next(); err != nil || v == nil {
 			t.Fatalf("delivery %v, %v", v, err)
 		}
 	}
-	must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
+	must.OK(t, reader.SendLines("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 	p.blocked(t, 1)
 	image := disk.KillProcess()
 
-	early := make(chan *client, 1)
-	n, err := OpenFS(image, testConfig(), discard)
+	early := make(chan *servertest.Client, 1)
+	n, err := OpenFS(image, servertest.Config(), discard)
 	must.OK(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -41,17 +43,17 @@ func TestReplayIsSilent(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			early <- newClient(conn)
+			early <- servertest.NewClient(conn)
 		})
 	}()
 	c := <-early
-	if v := c.do(t, "PING"); v != "PONG" {
+	if v := c.Do(t, "PING"); v != "PONG" {
 		t.Errorf("the first bytes after a restart are %v", v)
 	}
 	if blocked := n.partitions.Stats.Blocked().Requests; blocked != 0 {
 		t.Errorf("%d wait after a restart", blocked)
 	}
-	if v := c.do(t, "XPENDING s g").([]any)[0]; v != int64(20) {
+	if v := c.Do(t, "XPENDING s g").([]any)[0]; v != int64(20) {
 		t.Errorf("%v pending after a restart, want 20", v)
 	}
 	c.Close()
@@ -70,13 +72,13 @@ func TestExpiryEndsTheWait(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
 	reader, c := dial(t, p), dial(t, p)
-	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
-	must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
+	c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	must.OK(t, reader.SendLines("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 	p.blocked(t, 1)
-	c.must(t, "EXPIRE s 1")
+	c.Must(t, "EXPIRE s 1")
 	before := p.applied()
-	v, err := reader.receive()
-	if text, ok := v.(errReply); err != nil || !ok || !strings.HasPrefix(string(text), "NOGROUP") {
+	v, err := reader.Next()
+	if text, ok := v.(resptest.Error); err != nil || !ok || !strings.HasPrefix(string(text), "NOGROUP") {
 		t.Errorf("the reader got %v, %v; want NOGROUP", v, err)
 	}
 	if after := p.applied(); after == before {
@@ -101,14 +103,14 @@ func sameAfterReplay(t *testing.T, disk *vfs.Mem, hash uint64) {
 func TestXaddOfAClosedConnectionWakesTheReader(t *testing.T) {
 	p := start(t, newDisk())
 	reader, c := dial(t, p), dial(t, p)
-	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
 	for range 10 {
-		must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
+		must.OK(t, reader.SendLines("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 		p.blocked(t, 1)
 		w := dial(t, p)
-		must.OK(t, w.send("XADD s * f v"))
+		must.OK(t, w.SendLines("XADD s * f v"))
 		w.Close()
-		if v, err := reader.receive(); err != nil || v == nil {
+		if v, err := reader.Next(); err != nil || v == nil {
 			t.Fatalf("the reader got %v, %v", v, err)
 		}
 	}
@@ -119,11 +121,11 @@ func TestXaddOfAClosedConnectionWakesTheReader(t *testing.T) {
 func TestTimeoutIsNotLogged(t *testing.T) {
 	p := start(t, newDisk())
 	c := dial(t, p)
-	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
-	c.must(t, "XREADGROUP GROUP g c STREAMS s >")
+	c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	c.Must(t, "XREADGROUP GROUP g c STREAMS s >")
 	before := p.applied()
 	began := time.Now()
-	if v := c.do(t, "XREADGROUP GROUP g c BLOCK 20 STREAMS s >"); v != nil {
+	if v := c.Do(t, "XREADGROUP GROUP g c BLOCK 20 STREAMS s >"); v != nil {
 		t.Errorf("an empty stream gave %v", v)
 	}
 	if took := time.Since(began); took < 20*time.Millisecond {
@@ -132,8 +134,8 @@ func TestTimeoutIsNotLogged(t *testing.T) {
 	if n := p.applied() - before; n != 0 {
 		t.Errorf("a wait that timed out took %d entries", n)
 	}
-	c.must(t, "XADD s * f v")
-	if v := c.must(t, "XPENDING s g").([]any)[0]; v != int64(0) {
+	c.Must(t, "XADD s * f v")
+	if v := c.Must(t, "XPENDING s g").([]any)[0]; v != int64(0) {
 		t.Errorf("%v pending", v)
 	}
 }
@@ -143,16 +145,16 @@ func TestTimeoutIsNotLogged(t *testing.T) {
 func TestClaimedReaderGoesBack(t *testing.T) {
 	p := start(t, newDisk())
 	reader, c := dial(t, p), dial(t, p)
-	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
-	c.must(t, "XSETID s 5-0")
-	must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
+	c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	c.Must(t, "XSETID s 5-0")
+	must.OK(t, reader.SendLines("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 	p.blocked(t, 1)
-	if _, refused := c.do(t, "XADD s 1-1 f v").(errReply); !refused {
+	if _, refused := c.Do(t, "XADD s 1-1 f v").(resptest.Error); !refused {
 		t.Fatal("XADD of an ID below the last was taken")
 	}
 	p.blocked(t, 1)
-	c.must(t, "XADD s 6-0 f v")
-	if v, err := reader.receive(); err != nil || v == nil {
+	c.Must(t, "XADD s 6-0 f v")
+	if v, err := reader.Next(); err != nil || v == nil {
 		t.Errorf("the reader got %v, %v", v, err)
 	}
 }
@@ -161,8 +163,8 @@ func TestClaimedReaderGoesBack(t *testing.T) {
 func TestWakingIsOneCommit(t *testing.T) {
 	p := start(t, newDisk())
 	reader, c := dial(t, p), dial(t, p)
-	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
-	c.must(t, "XGROUP CREATECONSUMER s g c")
+	c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	c.Must(t, "XGROUP CREATECONSUMER s g c")
 	for _, row := range []struct{ waits, wakes string }{
 		{"XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "XADD s * f v"},
 		{"BRPOP l k 0", "LPUSH k v"},
@@ -174,8 +176,8 @@ func TestWakingIsOneCommit(t *testing.T) {
 			sendAll(t, reader, row.waits)
 			p.blocked(t, 1)
 			before, syncs := p.applied(), p.disk.Log.Stats().Syncs
-			c.must(t, row.wakes)
-			if v, err := reader.receive(); err != nil || v == nil {
+			c.Must(t, row.wakes)
+			if v, err := reader.Next(); err != nil || v == nil {
 				t.Fatalf("%s got %v, %v", row.waits, v, err)
 			}
 			if n := p.applied() - before; n != 1 {

@@ -7,6 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -42,34 +43,34 @@ func TestNodesWithOneListBecomeOneCluster(t *testing.T) {
 	settings := founding(t, 3)
 	nodes, disks := make([]*process, 3), []*vfs.Mem{newDisk(), newDisk(), newDisk()}
 	for _, i := range []int{2, 0, 1} {
-		nodes[i] = launch(t, disks[i], testConfig(settings[i]))
+		nodes[i] = launch(t, disks[i], servertest.Config(settings[i]))
 	}
 	for _, n := range nodes {
 		n.awaitReady(t)
 	}
 	inOneCluster(t, nodes...)
-	dial(t, nodes[1]).must(t, "XADD k * f v")
+	dial(t, nodes[1]).Must(t, "XADD k * f v")
 
 	lost := nodes[0].disk.DataDir.Node().ID
 	nodes[0].stop(t)
 	disks[0] = newDisk()
-	nodes[0] = launch(t, disks[0], testConfig(settings[0])).awaitReady(t)
+	nodes[0] = launch(t, disks[0], servertest.Config(settings[0])).awaitReady(t)
 	if id := nodes[0].disk.DataDir.Node().ID; id == lost {
 		t.Errorf("it is node %s again", id)
 	}
 	if is, want := nodes[0].disk.DataDir.Node().ClusterID, nodes[1].disk.DataDir.Node().ClusterID; is != want {
 		t.Fatalf("the first node has begun cluster %s beside %s", is, want)
 	}
-	dial(t, nodes[1]).must(t, "MILLRACE REMOVE "+lost)
+	dial(t, nodes[1]).Must(t, "MILLRACE REMOVE "+lost)
 	inOneCluster(t, nodes...)
-	if n := dial(t, nodes[0]).must(t, "XLEN k"); n != int64(1) {
+	if n := dial(t, nodes[0]).Must(t, "XLEN k"); n != int64(1) {
 		t.Errorf("%v entries", n)
 	}
 	for i := range nodes {
 		nodes[i].stop(t)
 	}
 	for i := range nodes {
-		nodes[i] = launch(t, disks[i], testConfig(settings[i]))
+		nodes[i] = launch(t, disks[i], servertest.Config(settings[i]))
 	}
 	for _, n := range nodes {
 		n.awaitReady(t)
@@ -84,15 +85,15 @@ func TestFirstNodeHasDataOfItsOwn(t *testing.T) {
 	settings, disk := founding(t, 2), newDisk()
 	onePartition := func(c *config.Config) { c.Partitions = 1 }
 	alone := start(t, disk)
-	dial(t, alone).must(t, "XADD k * f v")
+	dial(t, alone).Must(t, "XADD k * f v")
 	alone.stop(t)
 	copied := disk.KillProcess()
 
-	first, second := launch(t, disk, testConfig(settings[0], onePartition)), launch(t, newDisk(), testConfig(settings[1]))
+	first, second := launch(t, disk, servertest.Config(settings[0], onePartition)), launch(t, newDisk(), servertest.Config(settings[1]))
 	inOneCluster(t, first.awaitReady(t), second.awaitReady(t))
-	waittest.Until(t, "the second node has the entry", func() bool { return dial(t, second).do(t, "XLEN k") == int64(1) })
+	waittest.Until(t, "the second node has the entry", func() bool { return dial(t, second).Do(t, "XLEN k") == int64(1) })
 	first.stop(t)
-	again := launch(t, copied, testConfig(settings[0], onePartition))
+	again := launch(t, copied, servertest.Config(settings[0], onePartition))
 	if err := again.wait(t); err == nil || !strings.Contains(err.Error(), "the data directory belongs to a standalone node") {
 		t.Errorf("ended with %v", err)
 	}

@@ -37,27 +37,27 @@ func TestClientThatTakesMostMemoryIsClosed(t *testing.T) {
 			{name: "half a request", raw: "*2\r\n$4\r\nECHO\r\n$5000000\r\n" + large},
 		} {
 			t.Run(fmt.Sprint(listener, "/", row.name), func(t *testing.T) {
-				admin.must(t, "CONFIG SET maxmemory-clients 0")
+				admin.Must(t, "CONFIG SET maxmemory-clients 0")
 				spared, greedy, small := dial(t, p), dial(t, p), dial(t, p)
-				spared.must(t, "CLIENT NO-EVICT ON")
-				spared.must(t, "MULTI")
-				spared.must(t, "SET k "+large)
-				small.must(t, "SUBSCRIBE one")
+				spared.Must(t, "CLIENT NO-EVICT ON")
+				spared.Must(t, "MULTI")
+				spared.Must(t, "SET k "+large)
+				small.Must(t, "SUBSCRIBE one")
 				before := p.collector.Stats(stats.OfClients | stats.OfTraffic)
 				go func() { // it may never end: a node takes no more from a client that does not read
-					if greedy.send(row.sends...) == nil {
+					if greedy.SendLines(row.sends...) == nil {
 						_, _ = io.WriteString(greedy, row.raw)
 					}
 				}()
 				waittest.Until(t, "it takes memory", func() bool { return p.collector.Stats(stats.OfClients).Clients.Bytes > before.Clients.Bytes+2<<20 })
-				admin.must(t, "CONFIG SET maxmemory-clients 1mb")
+				admin.Must(t, "CONFIG SET maxmemory-clients 1mb")
 				waittest.Until(t, "one is closed", func() bool { return p.collector.Stats(stats.OfTraffic).Traffic.Evicted == before.Traffic.Evicted+1 })
 				greedy.SetReadDeadline(time.Now().Add(patience))
 				if _, err := io.Copy(io.Discard, greedy); err != nil && strings.Contains(err.Error(), "timeout") {
 					t.Error("its connection stays open")
 				}
-				small.must(t, "UNSUBSCRIBE")
-				spared.must(t, "DISCARD")
+				small.Must(t, "UNSUBSCRIBE")
+				spared.Must(t, "DISCARD")
 			})
 		}
 	}

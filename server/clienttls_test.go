@@ -15,8 +15,10 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // secured returns a setting for TLS beside the plain address, with the certificate "node".
@@ -51,11 +53,11 @@ func TestClientsOverTLS(t *testing.T) {
 	}
 	c := dial(t, p)
 	_, port, _ := net.SplitHostPort(p.addrs.tls)
-	if got := c.must(t, "CONFIG GET tls-port").([]any); got[1] != port {
+	if got := c.Must(t, "CONFIG GET tls-port").([]any); got[1] != port {
 		t.Errorf("tls-port is %v, want %s", got, port)
 	}
 	for _, want := range []string{"tls_handshakes:1\r\n", "tls_handshakes_failed:1\r\n", "tls_cert_expires:" + strconv.FormatInt(p.certs.Expires().Unix(), 10) + "\r\n"} {
-		waittest.Until(t, "INFO shows "+want, func() bool { return strings.Contains(c.must(t, "INFO server stats").(string), want) })
+		waittest.Until(t, "INFO shows "+want, func() bool { return strings.Contains(c.Must(t, "INFO server stats").(string), want) })
 	}
 }
 
@@ -76,10 +78,10 @@ func TestNewAuthorityEndsSessions(t *testing.T) {
 	nc, err := tls.Dial("tcp", p.addrs.tls, client)
 	must.OK(t, err)
 	defer nc.Close()
-	connected := newClient(nc)
-	connected.must(t, "PING")
-	dial(t, p).must(t, "CONFIG SET tls-ca-cert-file "+next.Path("ca.pem"))
-	connected.must(t, "PING") // what is open stays open
+	connected := servertest.NewClient(nc)
+	connected.Must(t, "PING")
+	dial(t, p).Must(t, "CONFIG SET tls-ca-cert-file "+next.Path("ca.pem"))
+	connected.Must(t, "PING") // what is open stays open
 	if err := ping(p, client); err == nil {
 		t.Error("a client went on with the session of an authority that is not trusted any more")
 	}
@@ -105,7 +107,7 @@ func TestBadCertificatesEndTheStart(t *testing.T) {
 		{"no authorities", func(c *config.Config) { c.TLSCA = ca.Path("none.pem") }, "tls-ca-cert-file: " + ca.Path("none.pem") + " contains no PEM certificate"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			_, err := OpenFS(newDisk(), testConfig(secured(ca), row.set), discard)
+			_, err := OpenFS(newDisk(), servertest.Config(secured(ca), row.set), discard)
 			if err == nil || !strings.Contains(err.Error(), row.want) {
 				t.Errorf("got %v, want %q", err, row.want)
 			}
@@ -120,33 +122,33 @@ func TestCertificateNamesTheUser(t *testing.T) {
 	}
 	p := start(t, newDisk(), secured(ca), func(c *config.Config) { c.TLSAuthClients = config.TLSAuthOptional })
 	operator := dial(t, p)
-	operator.must(t, "ACL SETUSER ann on +@all ~*")
-	operator.must(t, "ACL SETUSER bob off +@all ~*")
-	whoami := func(name string) *client {
+	operator.Must(t, "ACL SETUSER ann on +@all ~*")
+	operator.Must(t, "ACL SETUSER bob off +@all ~*")
+	whoami := func(name string) *servertest.Client {
 		t.Helper()
 		nc, err := tls.Dial("tcp", p.addrs.tls, ca.Config(name))
 		must.OK(t, err)
 		t.Cleanup(func() { nc.Close() })
-		return newClient(nc)
+		return servertest.NewClient(nc)
 	}
-	if got := whoami("ann").must(t, "ACL WHOAMI"); got != "default" {
+	if got := whoami("ann").Must(t, "ACL WHOAMI"); got != "default" {
 		t.Errorf("without the setting ann is %v", got)
 	}
-	operator.must(t, "CONFIG SET tls-auth-clients-user cn")
+	operator.Must(t, "CONFIG SET tls-auth-clients-user cn")
 	for name, want := range map[string]string{"ann": "ann", "bob": "default", "eve": "default", "": "default"} {
 		c := whoami(name)
-		if got := c.must(t, "ACL WHOAMI"); got != want {
+		if got := c.Must(t, "ACL WHOAMI"); got != want {
 			t.Errorf("%q is %v, want %s", name, got, want)
 		}
-		c.must(t, "RESET")
-		if got := c.must(t, "ACL WHOAMI"); got != want {
+		c.Must(t, "RESET")
+		if got := c.Must(t, "ACL WHOAMI"); got != want {
 			t.Errorf("after RESET %q is %v, want %s", name, got, want)
 		}
 	}
-	if info := operator.must(t, "INFO stats").(string); !strings.Contains(info, "\r\nacl_access_denied_tls_cert:2\r\n") {
+	if info := operator.Must(t, "INFO stats").(string); !strings.Contains(info, "\r\nacl_access_denied_tls_cert:2\r\n") {
 		t.Error("INFO does not count the two users who may not log in")
 	}
-	if log := fmt.Sprint(operator.must(t, "ACL LOG")); !strings.Contains(log, "reason tls-cert") || !strings.Contains(log, "username eve") {
+	if log := fmt.Sprint(operator.Must(t, "ACL LOG")); !strings.Contains(log, "reason tls-cert") || !strings.Contains(log, "username eve") {
 		t.Errorf("ACL LOG: %s", log)
 	}
 }
@@ -163,20 +165,20 @@ func TestRedirectionsKeepToTLS(t *testing.T) {
 	nc, err := tls.Dial("tcp", second.addrs.tls, ca.Config(""))
 	must.OK(t, err)
 	defer nc.Close()
-	secure, plain := newClient(nc), dial(t, second)
-	dial(t, first).must(t, "MILLRACE TRANSFER 0 "+first.disk.DataDir.Node().ID)
+	secure, plain := servertest.NewClient(nc), dial(t, second)
+	dial(t, first).Must(t, "MILLRACE TRANSFER 0 "+first.disk.DataDir.Node().ID)
 	for name, row := range map[string]struct {
-		c    *client
+		c    *servertest.Client
 		addr string
 	}{"with TLS": {secure, first.addrs.tls}, "without TLS": {plain, first.addr}} {
 		_, port, _ := net.SplitHostPort(row.addr)
-		waittest.Until(t, "MOVED "+name, func() bool { return row.c.do(t, "GET b") == errReply("MOVED 3300 "+row.addr) })
+		waittest.Until(t, "MOVED "+name, func() bool { return row.c.Do(t, "GET b") == resptest.Error("MOVED 3300 "+row.addr) })
 		for _, command := range []string{"CLUSTER SLOTS", "CLUSTER NODES"} {
-			if got := fmt.Sprint(row.c.must(t, command)); !strings.Contains(got, port) {
+			if got := fmt.Sprint(row.c.Must(t, command)); !strings.Contains(got, port) {
 				t.Errorf("%s %s does not name port %s: %s", command, name, port, got)
 			}
 		}
-		if got := fmt.Sprint(row.c.must(t, "CLUSTER SHARDS")); !strings.Contains(got, "tls-port "+strings.TrimPrefix(first.addrs.tls, "127.0.0.1:")) {
+		if got := fmt.Sprint(row.c.Must(t, "CLUSTER SHARDS")); !strings.Contains(got, "tls-port "+strings.TrimPrefix(first.addrs.tls, "127.0.0.1:")) {
 			t.Errorf("CLUSTER SHARDS %s: %s", name, got)
 		}
 	}
@@ -195,7 +197,7 @@ func TestHTTPSAsksForCertificates(t *testing.T) {
 	nc, err := tls.Dial("tcp", p.addrs.tls, ca.Config("ann"))
 	must.OK(t, err)
 	defer nc.Close()
-	newClient(nc).must(t, "ACL SETUSER ann on +@all ~ann:*")
+	servertest.NewClient(nc).Must(t, "ACL SETUSER ann on +@all ~ann:*")
 	for _, row := range []struct {
 		name, path, certificate string
 		status                  int

@@ -17,6 +17,7 @@ import (
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -25,9 +26,9 @@ const clockYear = 365 * 24 * time.Hour
 // clockNode is a machine in a synctest bubble, whose system clock can be set.
 type clockNode struct {
 	*process
-	*client
+	*servertest.Client
 	fs           *vfs.Mem
-	log          heard
+	log          servertest.Log
 	ahead, slept atomic.Int64
 }
 
@@ -52,7 +53,7 @@ func newClockCluster(t *testing.T, size int) *clockCluster {
 func (c *clockCluster) start() {
 	for i, n := range c.nodes {
 		bus := fmt.Sprintf("n%d:7000", i)
-		settings := testConfig(func(s *config.Config) {
+		settings := servertest.Config(func(s *config.Config) {
 			s.Addr, s.Listener, s.Partitions = fmt.Sprintf("n%d:7001", i), config.ListenerRedcon, 2
 			s.ProtectedMode = false // the in-memory network has no loopback address
 			if len(c.nodes) > 1 {
@@ -74,7 +75,7 @@ func (c *clockCluster) start() {
 		conn, err := c.network.Dial("client:1")(c.t.Context(), n.awaitReady(c.t).addr)
 		must.OK(c.t, err)
 		c.t.Cleanup(func() { conn.Close() })
-		n.client = newClient(conn)
+		n.Client = servertest.NewClient(conn)
 	}
 	time.Sleep(10 * time.Second)
 }
@@ -100,13 +101,13 @@ func (c *clockCluster) wantTime(when string, ahead time.Duration) {
 	c.t.Helper()
 	n := c.nodes[0]
 	for _, key := range []string{"a", "b"} {
-		text, _, _ := strings.Cut(fmt.Sprint(n.must(c.t, "XADD "+key+" * f v")), "-")
+		text, _, _ := strings.Cut(fmt.Sprint(n.Must(c.t, "XADD "+key+" * f v")), "-")
 		ms, err := strconv.ParseInt(text, 10, 64)
 		must.OK(c.t, err)
 		if got := time.Until(time.UnixMilli(ms)); (got - ahead).Abs() > 500*time.Millisecond+ahead.Abs()/1000 {
 			c.t.Errorf("%s: the partition of %s is %v ahead, want %v", when, key, got, ahead)
 		}
-		n.must(c.t, "DEL "+key)
+		n.Must(c.t, "DEL "+key)
 	}
 }
 
@@ -118,7 +119,7 @@ func (c *clockCluster) findings() string {
 
 func (c *clockCluster) lead(n *clockNode) {
 	if len(c.nodes) > 1 {
-		n.must(c.t, "MILLRACE TRANSFER "+n.id())
+		n.Must(c.t, "MILLRACE TRANSFER "+n.id())
 	}
 }
 
@@ -127,7 +128,7 @@ func withWrongClocks(t *testing.T, sizes []int, test func(*testing.T, *clockClus
 	for _, size := range sizes {
 		for name, wrong := range map[string]time.Duration{"ahead": clockYear, "behind": -clockYear} {
 			t.Run(fmt.Sprint(size, " nodes ", name), func(t *testing.T) {
-				inVirtualTime(t, func(t *testing.T) { test(t, newClockCluster(t, size), wrong) })
+				servertest.InVirtualTime(t, func(t *testing.T) { test(t, newClockCluster(t, size), wrong) })
 			})
 		}
 	}
@@ -138,7 +139,7 @@ func TestSyncClockCorrectsAStartWithWrongClocks(t *testing.T) {
 		n, last := c.nodes[0], c.nodes[len(c.nodes)-1]
 		c.setClocks(wrong)
 		c.start()
-		n.expect(t, `XADD jobs * f v
+		n.Expect(t, `XADD jobs * f v
 			XGROUP CREATE jobs g 0
 			XQ.SET jobs GROUP g ACKWAIT 20000`)
 		c.setClocks(0)
@@ -151,26 +152,26 @@ func TestSyncClockCorrectsAStartWithWrongClocks(t *testing.T) {
 		c.lead(n)
 		time.Sleep(2 * time.Second)
 		c.wantTime("before the step", wrong)
-		if text := c.findings(); !strings.Contains(text, "365 days "+direction) || !n.log.has("code=partition-clock-"+direction) {
+		if text := c.findings(); !strings.Contains(text, "365 days "+direction) || !n.log.Has("code=partition-clock-"+direction) {
 			t.Errorf("health or the log lacks the difference: %s", text)
 		}
 		if got := n.collector.Stats(stats.OfPartitions).Clocks.Partition; (time.Duration(got) * time.Second).Round(time.Hour) != wrong {
 			t.Errorf("the metric is %v", got)
 		}
 
-		n.must(t, "XREADGROUP GROUP g dead STREAMS jobs >")
+		n.Must(t, "XREADGROUP GROUP g dead STREAMS jobs >")
 		delivered := time.Now()
-		last.expect(t, `MILLRACE SYNCCLOCK => ^\[0 -?3153\d{7} 1 -?3153\d{7}\]$
+		last.Expect(t, `MILLRACE SYNCCLOCK => ^\[0 -?3153\d{7} 1 -?3153\d{7}\]$
 			MILLRACE SYNCCLOCK => ^\[\]$`)
 		c.wantTime("after the step", 0)
-		last.must(t, "XREADGROUP GROUP g next BLOCK 25000 STREAMS jobs >")
+		last.Must(t, "XREADGROUP GROUP g next BLOCK 25000 STREAMS jobs >")
 		if after := time.Since(delivered).Round(time.Second); after != 20*time.Second {
 			t.Errorf("redelivered after %v", after)
 		}
 		if text := c.findings(); strings.Contains(text, "clock") || strings.Contains(text, "in the future in jobs.") != (wrong > 0) {
 			t.Errorf("after the step: %s", text)
 		}
-		n.must(t, fmt.Sprint("SET k v EXAT ", time.Now().Add(time.Hour).Unix()))
+		n.Must(t, fmt.Sprint("SET k v EXAT ", time.Now().Add(time.Hour).Unix()))
 		c.lead(last)
 		c.wantTime("after a failover", 0)
 		for _, from := range []string{"the log", "a snapshot"} {
@@ -178,7 +179,7 @@ func TestSyncClockCorrectsAStartWithWrongClocks(t *testing.T) {
 			c.start()
 			c.lead(n)
 			c.wantTime("after a start from "+from, 0)
-			n.expect(t, "GET k => ^v$\nSAVE")
+			n.Expect(t, "GET k => ^v$\nSAVE")
 		}
 		time.Sleep(time.Second)
 		if got, want := fmt.Sprint(last.hashes()), fmt.Sprint(n.hashes()); got != want {
@@ -190,11 +191,11 @@ func TestSyncClockCorrectsAStartWithWrongClocks(t *testing.T) {
 func TestSettingAllClocksIsReportedButCausesNoStep(t *testing.T) {
 	withWrongClocks(t, []int{1, 3}, func(t *testing.T, c *clockCluster, wrong time.Duration) {
 		c.start()
-		c.nodes[0].must(t, "SET k v EX 100")
+		c.nodes[0].Must(t, "SET k v EX 100")
 		c.setClocks(wrong)
 		time.Sleep(2 * time.Second)
 		c.lead(c.nodes[len(c.nodes)-1])
-		c.nodes[0].expect(t, "TTL k => ^9.$")
+		c.nodes[0].Expect(t, "TTL k => ^9.$")
 		if text := c.findings(); !strings.Contains(text, "sync-clock") {
 			t.Errorf("health: %s", text)
 		}
@@ -208,9 +209,9 @@ func TestOneWrongClockMovesNothing(t *testing.T) {
 		c.lead(n)
 		n.ahead.Store(int64(wrong))
 		time.Sleep(10 * time.Second)
-		n.expect(t, `MILLRACE SYNCCLOCK => ^\[\]$`)
+		n.Expect(t, `MILLRACE SYNCCLOCK => ^\[\]$`)
 		c.wantTime("while running", 0)
-		if text := c.findings(); !strings.Contains(text, "n0:7001 has a system clock that is 365 days") || !n.log.has("node-clock-differs") {
+		if text := c.findings(); !strings.Contains(text, "n0:7001 has a system clock that is 365 days") || !n.log.Has("node-clock-differs") {
 			t.Errorf("health or the log lacks the difference: %s", text)
 		}
 
@@ -225,12 +226,12 @@ func TestOneWrongClockMovesNothing(t *testing.T) {
 		c.wantTime("after a restart of all nodes", 0)
 
 		c.nodes[1].ahead.Store(int64(-wrong))
-		n.expect(t, "MILLRACE SYNCCLOCK => no majority of the 3 nodes agrees")
+		n.Expect(t, "MILLRACE SYNCCLOCK => no majority of the 3 nodes agrees")
 	})
 }
 
 func TestInterruptedSyncClockCanBeRepeated(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		c := newClockCluster(t, 1)
 		n := c.nodes[0]
 		c.setClocks(clockYear)
@@ -241,51 +242,51 @@ func TestInterruptedSyncClockCanBeRepeated(t *testing.T) {
 		must.OK(t, first.StepClock(t.Context(), replication.ClockStep{From: first.Now(), By: -clockYear.Milliseconds()}))
 		c.crash()
 		c.start()
-		n.expect(t, `MILLRACE SYNCCLOCK => ^\[1 -\d+\]$`)
+		n.Expect(t, `MILLRACE SYNCCLOCK => ^\[1 -\d+\]$`)
 		c.wantTime("after the second attempt", 0)
 	})
 }
 
 func TestBlockedClaimSurvivesAClockStep(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		c := newClockCluster(t, 3)
 		c.setClocks(clockYear)
 		c.start()
-		c.nodes[0].expect(t, `XADD jobs * f v
+		c.nodes[0].Expect(t, `XADD jobs * f v
 			XGROUP CREATE jobs g 0
 			XREADGROUP GROUP g dead STREAMS jobs >`)
-		must.OK(t, c.nodes[1].send("XREADGROUP GROUP g next BLOCK 20000 CLAIM 5000 STREAMS jobs >"))
+		must.OK(t, c.nodes[1].SendLines("XREADGROUP GROUP g next BLOCK 20000 CLAIM 5000 STREAMS jobs >"))
 		c.setClocks(0)
 		time.Sleep(time.Second)
-		c.nodes[0].must(t, "MILLRACE SYNCCLOCK")
-		c.nodes[1].expectNext(t, `\[f v\] 5\d{3} 1`)
+		c.nodes[0].Must(t, "MILLRACE SYNCCLOCK")
+		c.nodes[1].ExpectNext(t, `\[f v\] 5\d{3} 1`)
 	})
 }
 
 func TestTimersFireAfterSleep(t *testing.T) {
 	for _, size := range []int{1, 3} {
-		inVirtualTime(t, func(t *testing.T) {
+		servertest.InVirtualTime(t, func(t *testing.T) {
 			c := newClockCluster(t, size)
 			c.start()
-			c.nodes[0].expect(t, "XQ.SCHEDULE a job IN 3000000 * f v\nSET b v EX 36000")
+			c.nodes[0].Expect(t, "XQ.SCHEDULE a job IN 3000000 * f v\nSET b v EX 36000")
 			time.Sleep(time.Second)
 			for _, n := range c.nodes {
 				n.slept.Store(int64(8 * time.Hour))
 			}
 			time.Sleep(time.Second)
 			for _, n := range c.nodes {
-				n.expect(t, "XLEN a => ^1$\nTTL b => ^719.$")
+				n.Expect(t, "XLEN a => ^1$\nTTL b => ^719.$")
 			}
-			c.nodes[0].must(t, "XQ.SCHEDULE a new IN 500 * f v")
+			c.nodes[0].Must(t, "XQ.SCHEDULE a new IN 500 * f v")
 			time.Sleep(time.Second)
-			c.nodes[0].expect(t, "XLEN a => ^2$")
+			c.nodes[0].Expect(t, "XLEN a => ^2$")
 		})
 	}
 }
 
 func TestRecoveryPointsStayOrderedAfterAClockStep(t *testing.T) {
 	for _, partitions := range []int{1, 2} {
-		inVirtualTime(t, func(t *testing.T) {
+		servertest.InVirtualTime(t, func(t *testing.T) {
 			c := newClockCluster(t, 1)
 			n := c.nodes[0]
 			must.OK(t, n.fs.MkdirAll(backupDir, 0o700))
@@ -293,7 +294,7 @@ func TestRecoveryPointsStayOrderedAfterAClockStep(t *testing.T) {
 			c.start()
 			var points []time.Time // each has one more key
 			write := func() {
-				n.must(t, fmt.Sprint("SET k", len(points), " v"))
+				n.Must(t, fmt.Sprint("SET k", len(points), " v"))
 				time.Sleep(10 * time.Second)
 				points = append(points, time.Now())
 				time.Sleep(time.Second)
@@ -305,10 +306,10 @@ func TestRecoveryPointsStayOrderedAfterAClockStep(t *testing.T) {
 			c.wantTime("with the wrong clock", clockYear)
 			time.Sleep(10 * time.Second)
 			c.setClocks(0)
-			n.must(t, "MILLRACE SYNCCLOCK")
+			n.Must(t, "MILLRACE SYNCCLOCK")
 			write()
 			write()
-			name := fmt.Sprint(n.must(t, "MILLRACE BACKUP NOW"))
+			name := fmt.Sprint(n.Must(t, "MILLRACE BACKUP NOW"))
 			write()
 
 			from, err := archive.Location{Address: backupDir, Options: store.Options{FS: n.fs}}.Find(t.Context(), "")
@@ -336,17 +337,17 @@ func TestRecoveryPointsStayOrderedAfterAClockStep(t *testing.T) {
 }
 
 func TestEarliestRecoveryPointIsNotInTheFutureAfterAClockStep(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		c := newClockCluster(t, 1)
 		n := c.nodes[0]
 		must.OK(t, n.fs.MkdirAll(backupDir, 0o700))
 		c.configure = func(s *config.Config) { s.BackupTo, s.BackupLog = backupDir, true }
 		c.setClocks(clockYear)
 		c.start()
-		n.must(t, "SET k v")
+		n.Must(t, "SET k v")
 		time.Sleep(10 * time.Second)
 		c.setClocks(0)
-		n.must(t, "MILLRACE SYNCCLOCK")
+		n.Must(t, "MILLRACE SYNCCLOCK")
 		stepped := time.Now()
 		time.Sleep(10 * time.Second)
 		from, err := archive.Location{Address: backupDir, Options: store.Options{FS: n.fs}}.Find(t.Context(), "")
@@ -371,25 +372,25 @@ func TestStandbyFollowsAClockStep(t *testing.T) {
 		c.wantTime("at first", wrong)
 		standby.start()
 		c.setClocks(0)
-		standby.nodes[0].expect(t, "MILLRACE SYNCCLOCK => READONLY")
-		c.nodes[0].expect(t, "MILLRACE SYNCCLOCK\nSET k v EX 1000\nMILLRACE DEMOTE")
-		standby.nodes[0].must(t, "MILLRACE PROMOTE")
+		standby.nodes[0].Expect(t, "MILLRACE SYNCCLOCK => READONLY")
+		c.nodes[0].Expect(t, "MILLRACE SYNCCLOCK\nSET k v EX 1000\nMILLRACE DEMOTE")
+		standby.nodes[0].Must(t, "MILLRACE PROMOTE")
 		time.Sleep(5 * time.Second)
 		standby.wantTime("after the promotion", 0)
-		standby.nodes[0].expect(t, "TTL k => ^9..$")
+		standby.nodes[0].Expect(t, "TTL k => ^9..$")
 	})
 }
 
 func TestSplitAfterAClockStepKeepsTheTime(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		c := newClockCluster(t, 3)
 		c.setClocks(clockYear)
 		c.start()
 		c.setClocks(0)
-		c.nodes[0].expect(t, "MILLRACE SYNCCLOCK\nSET {a}k v EX 1000\nMILLRACE SPLIT 1 15000")
+		c.nodes[0].Expect(t, "MILLRACE SYNCCLOCK\nSET {a}k v EX 1000\nMILLRACE SPLIT 1 15000")
 		time.Sleep(10 * time.Second)
 		c.wantTime("after the split", 0)
-		c.nodes[0].expect(t, `TTL {a}k => ^9..$
+		c.nodes[0].Expect(t, `TTL {a}k => ^9..$
 			MILLRACE OVERVIEW => "slots":"15000-16383","bytes"
 			MILLRACE SYNCCLOCK => ^\[\]$`)
 	})

@@ -8,13 +8,13 @@ import (
 	"net"
 	"os"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // certified returns a setting that gives a node this certificate.
@@ -35,38 +35,12 @@ func TestClusterOverTLS(t *testing.T) {
 			first := start(t, newDisk(), clustered(nil), certified(ca, "node"), secret)
 			second := start(t, newDisk(), clustered(first), certified(ca, "node"), secret)
 			waittest.Until(t, "both are voters", func() bool { return first.votersEverywhere(2) })
-			dial(t, second).must(t, "XADD k * f v")
-			if n := dial(t, first).must(t, "XLEN k"); n != int64(1) {
+			dial(t, second).Must(t, "XADD k * f v")
+			if n := dial(t, first).Must(t, "XLEN k"); n != int64(1) {
 				t.Errorf("%v entries", n)
 			}
 		})
 	}
-}
-
-// heard is a log that a test can wait on.
-type heard struct {
-	mu   sync.Mutex // covers text
-	text strings.Builder
-}
-
-func (h *heard) Write(b []byte) (int, error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.text.Write(b)
-}
-
-// end returns the last lines.
-func (h *heard) end() string {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	text := h.text.String()
-	return text[max(0, len(text)-8<<10):]
-}
-
-func (h *heard) has(words string) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return strings.Contains(h.text.String(), words)
 }
 
 // A node without a certificate of the cluster's authority is not let in, even if it knows the
@@ -84,17 +58,17 @@ func TestStrangersAreNotLetInOverTLS(t *testing.T) {
 		"no TLS":            {func(*config.Config) {}, "cannot reach any node of the cluster"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			log := &heard{}
+			log := &servertest.Log{}
 			ctx, cancel := context.WithCancel(t.Context())
 			ended := make(chan error, 1)
 			go func() {
-				n, err := open(ctx, Outside{FS: newDisk()}, testConfig(clustered(first), row.set), slog.New(slog.NewTextHandler(log, nil)))
+				n, err := open(ctx, Outside{FS: newDisk()}, servertest.Config(clustered(first), row.set), slog.New(slog.NewTextHandler(log, nil)))
 				if err == nil {
 					err = errors.Join(errors.New("let in"), n.Close())
 				}
 				ended <- err
 			}()
-			waittest.Until(t, "it says why it can't join", func() bool { return log.has(row.says) })
+			waittest.Until(t, "it says why it can't join", func() bool { return log.Has(row.says) })
 			cancel()
 			if err := <-ended; !errors.Is(err, context.Canceled) {
 				t.Errorf("ended with %v", err)
@@ -133,7 +107,7 @@ func TestCertificatesThatWillNotDo(t *testing.T) {
 		"is not for clients":   {"server.pem", "server.key", ca.Path("ca.pem"), []string{ca.Path("server.pem"), "both serverAuth and clientAuth"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := launch(t, newDisk(), testConfig(clustered(nil), func(c *config.Config) {
+			p := launch(t, newDisk(), servertest.Config(clustered(nil), func(c *config.Config) {
 				c.ClusterTLSCert, c.ClusterTLSKey, c.ClusterTLSCA = ca.Path(row.cert), ca.Path(row.key), row.ca
 			}))
 			err := p.wait(t)

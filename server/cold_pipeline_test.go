@@ -11,22 +11,23 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 func TestPipelineOnColdStreamsSharesSyncsAndKeepsItsOrder(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		const streams = 200
 		n := startForIdleSnapshots(t, 1).nodes[0]
 		var pipeline []string
 		for i := range streams {
-			addEntries(t, n.client, fmt.Sprint("s", i), 1, 3)
+			servertest.AddEntries(t, n.Client, fmt.Sprint("s", i), 1, 3)
 			pipeline = append(pipeline, fmt.Sprintf("XADD s%d MAXLEN 3 4-1 f v", i), fmt.Sprintf("XADD s%d 5-1 f v", i))
 		}
-		n.must(t, "DEBUG PACK ALL")
+		n.Must(t, "DEBUG PACK ALL")
 		before := n.disk.Log.Stats().Syncs
-		must.OK(t, n.send(pipeline...))
+		must.OK(t, n.SendLines(pipeline...))
 		for range streams {
-			wantReply(t, []any{next(t, n.client), next(t, n.client)}, "[4-1 5-1]")
+			wantReply(t, []any{next(t, n.Client), next(t, n.Client)}, "[4-1 5-1]")
 		}
 		if syncs := n.disk.Log.Stats().Syncs - before; syncs > streams/10 {
 			t.Errorf("%d syncs", syncs)
@@ -36,7 +37,7 @@ func TestPipelineOnColdStreamsSharesSyncsAndKeepsItsOrder(t *testing.T) {
 
 // hangUntilReleased creates the cold stream s, and blocks all reads of packs. It returns a function that ends the hang.
 func (n *faultyNode) hangUntilReleased(t *testing.T) (release func()) {
-	addEntries(t, dial(t, n.process), "s", 1, 200)
+	servertest.AddEntries(t, dial(t, n.process), "s", 1, 200)
 	n.shows(t, "DEBUG PACK", "")
 	n.shows(t, "SAVE", "OK")
 	release = sync.OnceFunc(func() { close(n.released) })
@@ -45,9 +46,9 @@ func (n *faultyNode) hangUntilReleased(t *testing.T) (release func()) {
 	return release
 }
 
-func (n *faultyNode) sendIntoHang(t *testing.T, lines ...string) *client {
+func (n *faultyNode) sendIntoHang(t *testing.T, lines ...string) *servertest.Client {
 	c := dial(t, n.process)
-	must.OK(t, c.send(lines...))
+	must.OK(t, c.SendLines(lines...))
 	waittest.Until(t, "the read hangs", func() bool { return n.hung.Load() > 0 })
 	return c
 }
@@ -75,31 +76,31 @@ func TestNothingOvertakesAColdRead(t *testing.T) {
 
 func TestPauseHoldsAWriteThatWaitedForAColdRead(t *testing.T) {
 	c, admin := pauseBeforeHeldWrite(t)
-	admin.must(t, "CLIENT UNPAUSE")
+	admin.Must(t, "CLIENT UNPAUSE")
 	wantReply(t, next(t, c), "OK")
 
 	c, admin = pauseBeforeHeldWrite(t)
-	admin.must(t, "CLIENT KILL TYPE normal")
-	if reply, err := c.receive(); err == nil {
+	admin.Must(t, "CLIENT KILL TYPE normal")
+	if reply, err := c.Next(); err == nil {
 		t.Errorf("the killed client got %v", reply)
 	}
-	admin.must(t, "CLIENT PAUSE 600000 WRITE") // waits for submitted writes
-	wantReply(t, admin.must(t, "EXISTS a b"), "0")
+	admin.Must(t, "CLIENT PAUSE 600000 WRITE") // waits for submitted writes
+	wantReply(t, admin.Must(t, "EXISTS a b"), "0")
 }
 
-func pauseBeforeHeldWrite(t *testing.T) (c, admin *client) {
+func pauseBeforeHeldWrite(t *testing.T) (c, admin *servertest.Client) {
 	n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand = config.DebugYes })
 	release := n.hangUntilReleased(t)
 	c, admin = n.sendIntoHang(t, "XDEL s 7-1", "MSET a 1 b 1"), dial(t, n.process)
-	must.OK(t, admin.send("CLIENT PAUSE 600000 WRITE"))
+	must.OK(t, admin.SendLines("CLIENT PAUSE 600000 WRITE"))
 	waittest.Until(t, "the pause has begun", func() bool {
 		_, paused := n.front.Paused()
 		return paused
 	})
 	release()
 	wantReply(t, []any{next(t, c), next(t, admin)}, "[1 OK]")
-	admin.must(t, "CLIENT PAUSE 600000 WRITE")
-	wantReply(t, admin.must(t, "EXISTS a b"), "0")
+	admin.Must(t, "CLIENT PAUSE 600000 WRITE")
+	wantReply(t, admin.Must(t, "EXISTS a b"), "0")
 	return c, admin
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -141,21 +142,21 @@ func (c coldCase) requests(mode string, values map[string]string) (all [][]strin
 // meteredNode is a node that counts its disk operations.
 type meteredNode struct {
 	*process
-	client               *client
+	client               *servertest.Client
 	syncs, written, read atomic.Int64
 }
 
 func startMetered(t *testing.T, memory string) *meteredNode {
 	n, network := new(meteredNode), meshtest.New()
-	settings := testConfig(streamMemory(memory), func(c *config.Config) {
+	settings := servertest.Config(servertest.StreamMemory(memory), func(c *config.Config) {
 		c.Addr, c.Listener, c.ProtectedMode = "node:1", config.ListenerRedcon, false
 		c.StreamNodeMaxEntries = 2 // the last chunk is full: closing it early would change the digest
 	})
-	n.process = launchWith(t, Outside{FS: vfs.WithFaults(newDisk(), n.count), Listen: network.Listen}, settings, new(heard)).awaitReady(t)
+	n.process = launchWith(t, Outside{FS: vfs.WithFaults(newDisk(), n.count), Listen: network.Listen}, settings, new(servertest.Log)).awaitReady(t)
 	conn, err := network.Dial("client:1")(t.Context(), n.addr)
 	must.OK(t, err)
 	t.Cleanup(func() { conn.Close() })
-	n.client = newClient(conn)
+	n.client = servertest.NewClient(conn)
 	return n
 }
 
@@ -223,7 +224,7 @@ func compareColdTwins(t *testing.T, entries int, lines []string) {
 		}
 		for _, mode := range c.modes(table) {
 			t.Run(mode+" "+line, func(t *testing.T) {
-				inVirtualTime(t, func(t *testing.T) {
+				servertest.InVirtualTime(t, func(t *testing.T) {
 					tw := coldTwins{t, startMetered(t, "all"), startMetered(t, "32mb"), entries, map[string]string{"$RDB": string(rdb)}}
 					tw.fill(c.topic)
 					tw.prepare(c)
@@ -274,12 +275,12 @@ func (tw *coldTwins) fill(topic bool) {
 	if topic {
 		requests = splitCommands("XQ.TOPIC s SHARDS 4 KEY k")
 		for i := range tw.entries {
-			requests = append(requests, []string{"XADD", "s", "*", "k", fmt.Sprint(i % 7), "f", valueOf(i)})
+			requests = append(requests, []string{"XADD", "s", "*", "k", fmt.Sprint(i % 7), "f", servertest.ValueOf(i)})
 		}
 	} else {
 		script := []string{"EVAL", "for i = 1, ARGV[1] do redis.call('XADD', 's', i .. '-1', 'k', i % 7, 'f', ARGV[2 + i % 50]) end", "1", "s", fmt.Sprint(tw.entries)}
 		for i := range 50 {
-			script = append(script, valueOf(i))
+			script = append(script, servertest.ValueOf(i))
 		}
 		requests = append(requests, script)
 	}
@@ -296,7 +297,7 @@ func (tw *coldTwins) prepare(c coldCase) {
 		warm, _ := tw.do(c.setup...)
 		tw.values["$REPLY"] = warm.replies.Word(len(c.setup) - 1)
 	}
-	tw.cold.client.must(tw.t, "DEBUG PACK ALL")
+	tw.cold.client.Must(tw.t, "DEBUG PACK ALL")
 	synctest.Wait()
 	if f := tw.cold.packs(); f.Bytes < int64(tw.entries)*1000 || f.Unwritten > 0 || tw.warm.packs().Count > 0 {
 		tw.t.Fatalf("not all entries of exactly one node are cold: %+v", f)

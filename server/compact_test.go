@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -24,17 +25,17 @@ var deletions = []string{
 
 // deleteSecrets runs each deletion on a cold stream, on one that becomes cold later, and on one in
 // memory. The first two have packs of their own. It returns the deleted payloads.
-func deleteSecrets(t *testing.T, c *client, deletions []string) (secrets []string) {
+func deleteSecrets(t *testing.T, c *servertest.Client, deletions []string) (secrets []string) {
 	for _, order := range []string{"DEBUG PACK ALL; %s", "%s; DEBUG PACK ALL", "%s"} {
 		for _, deletion := range deletions {
-			key, secret := fmt.Sprintf("{%d}", len(secrets)), valueOf(5000 + len(secrets))[:24]
+			key, secret := fmt.Sprintf("{%d}", len(secrets)), servertest.ValueOf(5000 + len(secrets))[:24]
 			secrets = append(secrets, secret)
 			fill := "XADD $ 1-1 f v; XADD $ 2-1 f " + secret + "; XADD $ 3-1 f v; XADD $ 4-1 f v; XGROUP CREATE $ g 0; "
 			neighbor := strings.NewReplacer("$", "$a", secret, strings.Repeat("k", len(secret))).Replace(fill)
 			for line := range strings.SplitSeq(fill+neighbor+fmt.Sprintf(order, deletion), "; ") {
-				c.must(t, strings.ReplaceAll(line, "$", key))
+				c.Must(t, strings.ReplaceAll(line, "$", key))
 			}
-			waittest.Until(t, "the key has no TTL", func() bool { return strings.HasPrefix(fmt.Sprint(c.must(t, "PTTL "+key)), "-") })
+			waittest.Until(t, "the key has no TTL", func() bool { return strings.HasPrefix(fmt.Sprint(c.Must(t, "PTTL "+key)), "-") })
 		}
 	}
 	return secrets
@@ -80,49 +81,49 @@ func wantErased(t *testing.T, fs vfs.FS, dir string, secrets []string) {
 func TestCompactErasesDeletedEntries(t *testing.T) {
 	t.Parallel()
 	mem := newDisk()
-	p := start(t, mem, byHand, func(c *config.Config) { c.Partitions = 2 })
+	p := start(t, mem, servertest.ByHand, func(c *config.Config) { c.Partitions = 2 })
 	c := dial(t, p)
-	addEntries(t, c, "s", 1, 1000) // so that the garbage is too little for automatic rewrites
+	servertest.AddEntries(t, c, "s", 1, 1000) // so that the garbage is too little for automatic rewrites
 	secrets := deleteSecrets(t, c, deletions)
 	must.OK(t, p.Snapshot())
-	if len(inPacks(t, mem, dataDir, secrets)) < len(deletions) || len(inFiles(t, mem, dataDir+"/snapshots", secrets)) == 0 {
+	if len(inPacks(t, mem, servertest.DataDir, secrets)) < len(deletions) || len(inFiles(t, mem, servertest.DataDir+"/snapshots", secrets)) == 0 {
 		t.Fatal("the search does not find the secrets")
 	}
-	digest := c.must(t, "DEBUG DIGEST")
-	c.must(t, "MILLRACE COMPACT")
-	c.must(t, "DEBUG PACK ALL")
-	wantErased(t, mem, dataDir, secrets)
+	digest := c.Must(t, "DEBUG DIGEST")
+	c.Must(t, "MILLRACE COMPACT")
+	c.Must(t, "DEBUG PACK ALL")
+	wantErased(t, mem, servertest.DataDir, secrets)
 
 	for range 2 { // the manual's steps for the log
 		must.OK(t, p.stop(t))
-		p = start(t, mem, byHand)
+		p = start(t, mem, servertest.ByHand)
 	}
 	c = dial(t, p)
-	c.must(t, "MILLRACE COMPACT")
-	if c.must(t, "DEBUG DIGEST") != digest {
+	c.Must(t, "MILLRACE COMPACT")
+	if c.Must(t, "DEBUG DIGEST") != digest {
 		t.Error("the data has changed")
 	}
 	must.OK(t, p.stop(t))
-	if left := inFiles(t, mem, dataDir, secrets); len(left) > 0 {
+	if left := inFiles(t, mem, servertest.DataDir, secrets); len(left) > 0 {
 		t.Errorf("these secrets remain: %v", left)
 	}
 
-	c = dial(t, start(t, mem, byHand))
-	c.must(t, "EVAL return(redis.call('XRANGE','s','1','2')) 1 s")
-	c.must(t, "FLUSHALL")
-	c.must(t, "MILLRACE COMPACT")
-	wantErased(t, mem, dataDir, []string{valueOf(1), strings.Repeat("k", 24)})
+	c = dial(t, start(t, mem, servertest.ByHand))
+	c.Must(t, "EVAL return(redis.call('XRANGE','s','1','2')) 1 s")
+	c.Must(t, "FLUSHALL")
+	c.Must(t, "MILLRACE COMPACT")
+	wantErased(t, mem, servertest.DataDir, []string{servertest.ValueOf(1), strings.Repeat("k", 24)})
 }
 
 func TestCompactSucceedsOnlyOnAllReplicas(t *testing.T) {
 	t.Parallel()
 	tr := newTrio(t, "1gb")
 	c := tr.dial(0)
-	addEntries(t, c, "s", 1, 200)
+	servertest.AddEntries(t, c, "s", 1, 200)
 	secrets := deleteSecrets(t, c, []string{"XDEL $ 2-1", "DEL $"})
 	compact := func() string {
-		must.OK(t, c.send("MILLRACE COMPACT"))
-		return fmt.Sprint(c.receive())
+		must.OK(t, c.SendLines("MILLRACE COMPACT"))
+		return fmt.Sprint(c.Next())
 	}
 	tr.failing.Store(new(tr.dir(2)))
 	if reply := compact(); !strings.Contains(reply, "no space left") {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -34,7 +35,7 @@ func TestMaxClientsIsWithinTheLimitOnOpenFiles(t *testing.T) {
 	limit := strconv.Itoa(p.clientLimit())
 	dialogue{
 		"CONFIG GET maxclients", []any{"maxclients", limit},
-		fmt.Sprint("CONFIG SET maxclients ", math.MaxUint32), errReply("ERR CONFIG SET failed (possibly related to argument 'maxclients') - " +
+		fmt.Sprint("CONFIG SET maxclients ", math.MaxUint32), resptest.Error("ERR CONFIG SET failed (possibly related to argument 'maxclients') - " +
 			"The operating system is not able to handle the specified number of clients, try with " + limit),
 		"CONFIG SET maxclients 10", "OK",
 	}.play(t, p)

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // replayed are commands with holes for a key, a consumer and a small number. Together they make
@@ -50,12 +51,9 @@ var lasting = []string{
 	"MSETEX 1 l7 v PX 100000000", "XGROUP CREATE l6 g 0", "XREADGROUP GROUP g c STREAMS l6 >", "XAUTOCLAIM l6 g d 0 0",
 }
 
-// sendWords sends one command whose words may hold anything.
-func (cl *client) sendWords(words ...string) error { return cl.Send(words) }
-
 // changeAtRandom sends n random commands. Some of them restore a key from its DUMP. It leaves no
 // transaction open.
-func changeAtRandom(t *testing.T, c *client, rng *rand.Rand, n int) {
+func changeAtRandom(t *testing.T, c *servertest.Client, rng *rand.Rand, n int) {
 	shapes := slices.Concat(replayed, replayedKeys, replayedScripts)
 	for range n {
 		key := fmt.Sprint("k", rng.IntN(6))
@@ -84,12 +82,12 @@ func (p *process) holds(key string) (yes bool) {
 	return yes
 }
 
-func exchange(t *testing.T, c *client, words ...string) any {
-	if err := c.sendWords(words...); err != nil {
+func exchange(t *testing.T, c *servertest.Client, words ...string) any {
+	if err := c.SendWords(words...); err != nil {
 		t.Errorf("%q: %v", words, err)
 		return nil
 	}
-	v, err := c.receive()
+	v, err := c.Next()
 	if err != nil {
 		t.Errorf("%q: %v", words, err)
 	}
@@ -126,12 +124,12 @@ func replayAgain(t *testing.T, first uint64, snapshot bool) {
 	}
 	c := dial(t, p)
 	for _, cmd := range lasting {
-		c.must(t, cmd)
+		c.Must(t, cmd)
 	}
 	// Every other short deadline is earlier than this one. So no key expires between the two hashes.
-	c.must(t, "DEL gone")
-	c.must(t, "XADD gone * f v")
-	c.must(t, "EXPIRE gone 1")
+	c.Must(t, "DEL gone")
+	c.Must(t, "XADD gone * f v")
+	c.Must(t, "EXPIRE gone 1")
 	waittest.Until(t, "the key expires by the log", func() bool { return !p.holds("gone") })
 	image := disk.KillProcess()
 	if err := p.stop(t); err != nil {
@@ -141,7 +139,7 @@ func replayAgain(t *testing.T, first uint64, snapshot bool) {
 	sameAfterReplay(t, disk, hash)
 	// The log has the key's deadline, so it does not depend on when a node reads the log.
 	other := start(t, image)
-	if v := dial(t, other).must(t, "EXISTS gone"); v != int64(0) {
+	if v := dial(t, other).Must(t, "EXISTS gone"); v != int64(0) {
 		t.Errorf("EXISTS of an expired key: %v", v)
 	}
 }

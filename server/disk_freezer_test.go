@@ -47,7 +47,7 @@ func drained(t testing.TB, p *process) {
 	t.Helper()
 	for range 4 { // more connections than loops
 		c := dial(t, p)
-		c.must(t, "PING")
+		c.Must(t, "PING")
 		c.Close()
 	}
 }

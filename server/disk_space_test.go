@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -29,7 +30,7 @@ func startOnSmallDisks(t *testing.T, network *meshtest.Network, settings ...func
 		must.OK(t, errors.Join(other.Truncate(16<<20), other.Close()))
 		mem.SetLimit(64 << 20)
 		disks = append(disks, mem)
-		nodes = append(nodes, launchOn(t.Context(), t, network, mem, change, inPartitions(1)))
+		nodes = append(nodes, launchOn(t.Context(), t, network, mem, change, servertest.InPartitions(1)))
 	}
 	for _, p := range nodes {
 		p.awaitReady(t)
@@ -82,10 +83,10 @@ func TestOnlyClusterMembersReserveSpaceForRecentWrites(t *testing.T) {
 				conn, err := network.Dial("client:1")(t.Context(), nodes[0].addr)
 				must.OK(t, err)
 				defer conn.Close()
-				c := newClient(conn)
+				c := servertest.NewClient(conn)
 				time.Sleep(spaceReportDelay)
 				for range 16 {
-					c.must(t, "SET k "+strings.Repeat("v", burst/16))
+					c.Must(t, "SET k "+strings.Repeat("v", burst/16))
 				}
 				synctest.Wait()
 				// This is enough for snapshots and the log, but not also for another burst.
@@ -96,7 +97,7 @@ func TestOnlyClusterMembersReserveSpaceForRecentWrites(t *testing.T) {
 					t.Errorf("after a burst, low on space is %t", low)
 				}
 				time.Sleep(spaceReportDelay)
-				c.must(t, "SET k idle")
+				c.Must(t, "SET k idle")
 			})
 		})
 	}
@@ -109,18 +110,18 @@ func TestFullDiskAdvisesARetryAfterADeletion(t *testing.T) {
 		conn, err := network.Dial("client:1")(t.Context(), nodes[0].addr)
 		must.OK(t, err)
 		defer conn.Close()
-		c := newClient(conn)
+		c := servertest.NewClient(conn)
 		for range 16 {
-			c.must(t, "XADD big * f "+strings.Repeat("v", 64<<10))
+			c.Must(t, "XADD big * f "+strings.Repeat("v", 64<<10))
 		}
 		synctest.Wait()
 		disks[0].SetLimit(disks[0].Used() + nodes[0].disk.LogMargin(nodes[0].disk.Space()))
 		time.Sleep(spaceReportDelay)
-		if got := fmt.Sprint(c.do(t, "XADD s * f v")); !strings.Contains(got, "): trim streams") {
+		if got := fmt.Sprint(c.Do(t, "XADD s * f v")); !strings.Contains(got, "): trim streams") {
 			t.Errorf("before the deletion: %s", got)
 		}
-		c.must(t, "DEL big")
-		if got := fmt.Sprint(c.do(t, "XADD s * f v")); !strings.Contains(got, "retry shortly") || strings.Contains(got, "consumer groups") {
+		c.Must(t, "DEL big")
+		if got := fmt.Sprint(c.Do(t, "XADD s * f v")); !strings.Contains(got, "retry shortly") || strings.Contains(got, "consumer groups") {
 			t.Errorf("after the deletion: %s", got)
 		}
 	})

@@ -13,10 +13,12 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -37,30 +39,30 @@ func TestFullDisk(t *testing.T) {
 	disk := newDisk()
 	p := start(t, unmeasuredDisk{disk}, segments(2<<20))
 	c := dial(t, p)
-	c.must(t, "XADD s * f first")
+	c.Must(t, "XADD s * f first")
 	waittest.Until(t, "a spare segment", func() bool { return p.disk.Log.Stats().Spare })
 	disk.SetLimit(5 << 20)
 
 	value, written := strings.Repeat("x", 100<<10), int64(1)
-	var refused errReply
+	var refused resptest.Error
 	for range 100 {
-		v := c.do(t, "XADD s * f "+value)
-		if err, bad := v.(errReply); bad {
+		v := c.Do(t, "XADD s * f "+value)
+		if err, bad := v.(resptest.Error); bad {
 			refused = err
 			break
 		}
 		written++
 	}
-	if !strings.HasPrefix(string(refused), "MISCONF") || !strings.Contains(string(refused), filepath.Join(dataDir, "log")) {
+	if !strings.HasPrefix(string(refused), "MISCONF") || !strings.Contains(string(refused), filepath.Join(servertest.DataDir, "log")) {
 		t.Fatalf("behind %d entries the error is %q; want MISCONF with the directory", written, refused)
 	}
-	if v := c.must(t, "XLEN s"); v != written {
+	if v := c.Must(t, "XLEN s"); v != written {
 		t.Errorf("XLEN %v on a full disk, want %d", v, written)
 	}
-	if v := c.must(t, "PING"); v != "PONG" {
+	if v := c.Must(t, "PING"); v != "PONG" {
 		t.Errorf("PING: %v", v)
 	}
-	if v := fmt.Sprint(c.must(t, "INFO persistence")); !strings.Contains(v, "aof_last_write_status:err") {
+	if v := fmt.Sprint(c.Must(t, "INFO persistence")); !strings.Contains(v, "aof_last_write_status:err") {
 		t.Errorf("who watches the node is not told: %s", v)
 	}
 	hash, _ := p.hash()
@@ -69,8 +71,8 @@ func TestFullDisk(t *testing.T) {
 	image := disk.KillProcess()
 	// The node keeps trying to write a spare segment and a snapshot. A part of one, which the next start removes, would
 	// leave it some room.
-	unfinished := []string{filepath.Join(dataDir, "log", "spare.seg")}
-	snapshots := filepath.Join(dataDir, "snapshots", "1")
+	unfinished := []string{filepath.Join(servertest.DataDir, "log", "spare.seg")}
+	snapshots := filepath.Join(servertest.DataDir, "snapshots", "1")
 	names, err := image.ReadDir(snapshots)
 	must.OK(t, err)
 	for _, name := range names {
@@ -86,17 +88,17 @@ func TestFullDisk(t *testing.T) {
 	used := image.Used()
 	for i, free := range []int64{0, 200 << 10, 200 << 10, 200 << 10} {
 		image.SetLimit(used + free)
-		p := launch(t, image, testConfig(segments(2<<20)))
+		p := launch(t, image, servertest.Config(segments(2<<20)))
 		select {
 		case <-p.Ready:
 			t.Fatalf("start %d: it works on a full disk", i)
 		case <-p.Done:
 		}
-		wantMentions(t, "start on a full disk", p.Err, filepath.Join(dataDir, "log"), "no space", "free 2097152 bytes")
+		wantMentions(t, "start on a full disk", p.Err, filepath.Join(servertest.DataDir, "log"), "no space", "free 2097152 bytes")
 		if strings.Contains(p.Err.Error(), "\n") {
 			t.Errorf("more than one line: %v", p.Err)
 		}
-		if files, err := image.ReadDir(filepath.Join(dataDir, "log")); len(files) > 3 { // one more if the first snapshot had room
+		if files, err := image.ReadDir(filepath.Join(servertest.DataDir, "log")); len(files) > 3 { // one more if the first snapshot had room
 			t.Errorf("start %d leaves %v, %v: want the two segments that were there", i, files, err)
 		}
 	}
@@ -104,7 +106,7 @@ func TestFullDisk(t *testing.T) {
 	sameAfterReplay(t, image, hash)
 
 	disk.SetLimit(0)
-	waittest.Until(t, "writes go on", func() bool { _, bad := c.do(t, "XADD s * f again").(errReply); return !bad })
+	waittest.Until(t, "writes go on", func() bool { _, bad := c.Do(t, "XADD s * f again").(resptest.Error); return !bad })
 	hash, _ = p.hash()
 	if err := p.stop(t); err != nil {
 		t.Errorf("stop: %v", err)
@@ -127,7 +129,7 @@ func TestStartOnAFullDiskMakesRoom(t *testing.T) {
 			for steps := 4; ; steps += stride {
 				image := disk.KillProcess()
 				fz := newFreezer(steps)
-				p := launch(t, vfs.WithFaults(image, fz.hook), testConfig(settings...))
+				p := launch(t, vfs.WithFaults(image, fz.hook), servertest.Config(settings...))
 				alive := false
 				select {
 				case <-fz.reached:
@@ -145,10 +147,10 @@ func TestStartOnAFullDiskMakesRoom(t *testing.T) {
 				}
 				q := start(t, next, settings...)
 				c := dial(t, q)
-				if v := c.must(t, "GET last"); v != written {
+				if v := c.Must(t, "GET last"); v != written {
 					t.Errorf("killed after %d steps: the last acknowledged number is %v, want %s", steps, v, written)
 				}
-				waittest.Until(t, "writes go on", func() bool { return c.do(t, "SET again 1") == "OK" })
+				waittest.Until(t, "writes go on", func() bool { return c.Do(t, "SET again 1") == "OK" })
 				q.stop(t)
 				if alive {
 					t.Logf("%d steps", steps)
@@ -170,28 +172,28 @@ func TestStartOnAFullDiskWithAnOldMetaSnapshot(t *testing.T) {
 	p := start(t, disk, settings...)
 	c := dial(t, p)
 	for range 16 { // most of a third segment
-		c.must(t, "SET {last}value "+strings.Repeat("x", 100<<10))
+		c.Must(t, "SET {last}value "+strings.Repeat("x", 100<<10))
 	}
 	if _, err := p.membership.Cluster.Meta.Snapshot(); err != nil {
 		t.Fatal(err)
 	}
 	full := disk.KillProcess()
-	if err := full.Remove(filepath.Join(dataDir, "log", "spare.seg")); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := full.Remove(filepath.Join(servertest.DataDir, "log", "spare.seg")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
 	}
 	full.SetLimit(full.Used() + 700<<10)
 	c = dial(t, start(t, full, settings...))
-	if v := c.must(t, "GET last"); v != written {
+	if v := c.Must(t, "GET last"); v != written {
 		t.Errorf("the last acknowledged number is %v, want %s", v, written)
 	}
-	waittest.Until(t, "writes go on", func() bool { return c.do(t, "SET again 1") == "OK" })
+	waittest.Until(t, "writes go on", func() bool { return c.Do(t, "SET again 1") == "OK" })
 }
 
 func TestStartOnAFullDiskKeepsUnarchivedLog(t *testing.T) {
 	t.Parallel()
 	disk, _ := fillDisk(t, segments(2<<20))
-	must.OK(t, cluster.SaveSettings(disk, dataDir, map[string]string{"backup-to": "/backups", "backup-log": "yes"}))
-	p := launch(t, disk, testConfig(segments(2<<20)))
+	must.OK(t, cluster.SaveSettings(disk, servertest.DataDir, map[string]string{"backup-to": "/backups", "backup-log": "yes"}))
+	p := launch(t, disk, servertest.Config(segments(2<<20)))
 	select {
 	case <-p.Ready:
 		t.Fatal("the node has deleted its log")
@@ -207,10 +209,10 @@ func fillDisk(t *testing.T, settings ...func(*config.Config)) (disk *vfs.Mem, wr
 	c := dial(t, p)
 	for i := range 36 { // most of two segments
 		written = fmt.Sprint(i)
-		c.must(t, "MSET {last}value "+strings.Repeat("x", 100<<10)+" last "+written)
+		c.Must(t, "MSET {last}value "+strings.Repeat("x", 100<<10)+" last "+written)
 	}
 	disk = p.outside.FS.(*vfs.Mem).KillProcess()
-	if err := disk.Remove(filepath.Join(dataDir, "log", "spare.seg")); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := disk.Remove(filepath.Join(servertest.DataDir, "log", "spare.seg")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
 	}
 	disk.SetLimit(disk.Used() + 700<<10)
@@ -226,7 +228,7 @@ func TestFailedSnapshotIsTriedAgain(t *testing.T) {
 		}
 		return nil
 	}))
-	dial(t, p).must(t, "XADD s * f v")
+	dial(t, p).Must(t, "XADD s * f v")
 	full.Store(true)
 	if err := p.Snapshot(); err == nil || !p.partitions.Snapshotter.Stats().Failed {
 		t.Fatalf("a snapshot without room: %v", err)
@@ -282,7 +284,7 @@ func TestDamageStopsTheStart(t *testing.T) {
 	p := start(t, vfs.OS(), onDisk)
 	c := dial(t, p)
 	for i := range 40 {
-		c.must(t, fmt.Sprintf("XADD s * number %d f %s", i, strings.Repeat("x", 5000)))
+		c.Must(t, fmt.Sprintf("XADD s * number %d f %s", i, strings.Repeat("x", 5000)))
 	}
 	must.OK(t, p.stop(t))
 	dataDir := filepath.Join(dir, "node")
@@ -298,7 +300,7 @@ func TestDamageStopsTheStart(t *testing.T) {
 
 	place := []string{path, "offset"}
 	advice := []string{"millrace restore", "millrace cluster remove", "with an empty data directory and --join"}
-	_, err = OpenFS(vfs.OS(), testConfig(onDisk), discard)
+	_, err = OpenFS(vfs.OS(), servertest.Config(onDisk), discard)
 	wantMentions(t, "start", err, append(advice, place...)...)
 	if err != nil && strings.Contains(err.Error(), "\n") || EndingOf(err) != Damaged {
 		t.Errorf("start: %v: more than one line, or the ending %d", err, EndingOf(err))
@@ -333,10 +335,10 @@ func TestDeletionsNeedNoSpareSegment(t *testing.T) {
 	}), segments(16<<20))
 	waittest.Until(t, "there is no spare segment", func() bool { return p.disk.Log.SpaceErr() != nil })
 	c := dial(t, p)
-	c.must(t, "XADD s * f v")
+	c.Must(t, "XADD s * f v")
 	disk.SetLimit(disk.Used())
 	waittest.Until(t, "growth is rejected", func() bool {
-		return strings.HasSuffix(fmt.Sprint(c.do(t, "XADD s * f v")), "B on that disk")
+		return strings.HasSuffix(fmt.Sprint(c.Do(t, "XADD s * f v")), "B on that disk")
 	})
-	c.must(t, "XTRIM s MAXLEN 0")
+	c.Must(t, "XTRIM s MAXLEN 0")
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -54,7 +55,7 @@ func startFaulty(t *testing.T, change ...func(*config.Config)) *faultyNode {
 		}
 		return nil
 	})
-	c := testConfig(append(change, onHTTP("127.0.0.1:0"))...)
+	c := servertest.Config(append(change, servertest.OnHTTP("127.0.0.1:0"))...)
 	table := commandstest.TableWith("append", func() { <-n.released }) // it runs long without using a CPU
 	n.process = run(t, func() (*Node, error) {
 		return OpenOn(t.Context(), Outside{FS: fs, Dial: n.dial, Table: table}, c, discard)
@@ -81,12 +82,12 @@ func defaultRouting(c *config.Config) { c.Routing = config.Default().Routing }
 func (n *faultyNode) hang(t *testing.T) {
 	t.Cleanup(func() { close(n.released) })
 	n.hangs.Store(true)
-	must.OK(t, dial(t, n.process).send("SET k v"))
+	must.OK(t, dial(t, n.process).SendLines("SET k v"))
 }
 
 // hangColdReads creates the cold stream s with the group g, and then blocks all reads of packs.
 func (n *faultyNode) hangColdReads(t *testing.T) {
-	addEntries(t, dial(t, n.process), "s", 1, 200)
+	servertest.AddEntries(t, dial(t, n.process), "s", 1, 200)
 	n.shows(t, "XGROUP CREATE s g 0", "OK")
 	n.shows(t, "DEBUG PACK", "")
 	n.hangPacks(t)
@@ -132,7 +133,7 @@ func (n *faultyNode) ask(t *testing.T, request string) string {
 	if !strings.HasPrefix(request, "/") {
 		c := dial(t, n.process)
 		defer c.Close()
-		return fmt.Sprint(c.do(t, request))
+		return fmt.Sprint(c.Do(t, request))
 	}
 	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
 	resp, err := client.Get("http://" + n.http.addr() + request)
@@ -182,9 +183,9 @@ func TestMonitoringRespondsDuringALongCommand(t *testing.T) {
 	n.shows(t, "SET k v", "OK")
 	n.shows(t, "INFO", "db0:keys=1")
 	defer close(n.released)
-	must.OK(t, dial(t, n.process).send("EVAL redis.call('append',KEYS[1],1) 1 k"))
+	must.OK(t, dial(t, n.process).SendLines("EVAL redis.call('append',KEYS[1],1) 1 k"))
 	n.shows(t, "INFO everything", "(?s)command_running_sec:[1-9].*db0:keys=1")
-	must.OK(t, dial(t, n.process).send("GET k"))
+	must.OK(t, dial(t, n.process).SendLines("GET k"))
 	n.shows(t, "PING", "PONG")
 	n.shows(t, "/healthz", "^200 ok")
 	n.shows(t, "/metrics", "\nmillrace_command_running_seconds [1-9]")
@@ -201,13 +202,13 @@ func TestNodeWithoutAReplicaReportsWaitingWrites(t *testing.T) {
 		return writer.partitions.Get(1) == nil && worker.partitions.Get(1) == nil
 	})
 	writer.shows(t, "XGROUP CREATE {a}s g $ MKSTREAM", "OK")
-	must.OK(t, dial(t, worker.process).send("XREADGROUP GROUP g c BLOCK 0 STREAMS {a}s >"))
-	must.OK(t, dial(t, worker.process).send("BLPOP {a}l 0"))
+	must.OK(t, dial(t, worker.process).SendLines("XREADGROUP GROUP g c BLOCK 0 STREAMS {a}s >"))
+	must.OK(t, dial(t, worker.process).SendLines("BLPOP {a}l 0"))
 	worker.shows(t, "INFO clients", "blocked_clients:2")
 
 	release := sync.OnceFunc(func() { close(leader.released) })
 	defer release()
-	must.OK(t, dial(t, writer.process).send("APPEND a 1"))
+	must.OK(t, dial(t, writer.process).SendLines("APPEND a 1"))
 	writer.shows(t, "/readyz?writes", "^503 .*writes have been waiting to commit")
 	writer.shows(t, "/readyz", "^200")
 	release()
@@ -248,8 +249,8 @@ func TestClusterReportsAStalledDisk(t *testing.T) {
 	t.Parallel()
 	sick, b, c := faultyCluster(t)
 	sick.hang(t)
-	must.OK(t, dial(t, b.process).send("SET k v"))
-	must.OK(t, dial(t, c.process).send("SET k v"))
+	must.OK(t, dial(t, b.process).SendLines("SET k v"))
+	must.OK(t, dial(t, c.process).SendLines("SET k v"))
 	sick.showsOwnStall(t)
 	for _, n := range []*faultyNode{sick, b, c} {
 		n.shows(t, "MILLRACE OVERVIEW", "Node "+sick.addr+`","text":"has a stalled disk`)
@@ -314,8 +315,8 @@ func TestFollowerWhoseColdReadsHangServesItsClients(t *testing.T) {
 	for _, row := range [][2]string{
 		{"XADD s 201-1 f v", "201-1"},
 		{"XLEN s", "201"},
-		{"XRANGE s - +", valueOf(150)},
-		{"XREADGROUP GROUP g c COUNT 1 STREAMS s >", valueOf(2)},
+		{"XRANGE s - +", servertest.ValueOf(150)},
+		{"XREADGROUP GROUP g c COUNT 1 STREAMS s >", servertest.ValueOf(2)},
 	} {
 		if got := sick.ask(t, row[0]); !strings.Contains(got, row[1]) {
 			t.Errorf("%s: %.100s", row[0], got)
@@ -332,7 +333,7 @@ func TestPeerWhoseColdReadsHangIsAskedOnce(t *testing.T) {
 	a, b, c := faultyCluster(t, defaultRouting)
 	keys := []string{"s", "t", "u", "v"}
 	for _, key := range keys {
-		addEntries(t, dial(t, a.process), key, 1, 200)
+		servertest.AddEntries(t, dial(t, a.process), key, 1, 200)
 		a.shows(t, "DEBUG PACK", "")
 	}
 	nodes := []*faultyNode{a, b, c}
@@ -376,7 +377,7 @@ func TestScriptWhoseColdReadHangsDoesNotBlockTheNode(t *testing.T) {
 	t.Parallel()
 	n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand = config.DebugYes })
 	n.hangColdReads(t)
-	must.OK(t, dial(t, n.process).send("EVAL redis.call('set','k',1)return#redis.call('xrange','s',1,1) 0"))
+	must.OK(t, dial(t, n.process).SendLines("EVAL redis.call('set','k',1)return#redis.call('xrange','s',1,1) 0"))
 	if err := n.wait(t); !errors.Is(err, replication.ErrStartAgain) || !errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, ErrDiskStalled) {
 		t.Error(err)
 	}

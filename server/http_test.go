@@ -16,11 +16,8 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
-
-func onHTTP(addr string) func(*config.Config) {
-	return func(c *config.Config) { c.HTTPAddr = addr }
-}
 
 func (p *process) scrape(t *testing.T, login string) (status int, body string) {
 	t.Helper()
@@ -40,9 +37,9 @@ func (p *process) scrape(t *testing.T, login string) (status int, body string) {
 
 // The figures of streams are read while commands change them. The race detector looks on.
 func TestScrapeWhileStreamsChange(t *testing.T) {
-	p := start(t, newDisk(), onHTTP("auto"))
+	p := start(t, newDisk(), servertest.OnHTTP("auto"))
 	c, done := dial(t, p), make(chan struct{})
-	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
 	go func() {
 		defer close(done)
 		for range 20 {
@@ -57,22 +54,22 @@ func TestScrapeWhileStreamsChange(t *testing.T) {
 			return
 		default:
 		}
-		c.must(t, "XADD s * f v")
-		c.must(t, fmt.Sprintf("XREADGROUP GROUP g c%d STREAMS s >", i%3))
-		c.must(t, "XAUTOCLAIM s g other 0 0 COUNT 1")
+		c.Must(t, "XADD s * f v")
+		c.Must(t, fmt.Sprintf("XREADGROUP GROUP g c%d STREAMS s >", i%3))
+		c.Must(t, "XAUTOCLAIM s g other 0 0 COUNT 1")
 	}
 }
 
 func TestScrape(t *testing.T) {
-	p := start(t, newDisk(), onHTTP("auto"), inPartitions(3))
+	p := start(t, newDisk(), servertest.OnHTTP("auto"), servertest.InPartitions(3))
 	c := dial(t, p)
 	for range 5 {
-		c.do(t, "XADD jobs * task a")
+		c.Do(t, "XADD jobs * task a")
 	}
-	c.do(t, "XADD")
-	c.do(t, "XGROUP CREATE jobs crew 0")
-	c.do(t, "XREADGROUP GROUP crew ann COUNT 2 STREAMS jobs >")
-	c.do(t, "XREADGROUP GROUP crew ann STREAMS jobs 0")
+	c.Do(t, "XADD")
+	c.Do(t, "XGROUP CREATE jobs crew 0")
+	c.Do(t, "XREADGROUP GROUP crew ann COUNT 2 STREAMS jobs >")
+	c.Do(t, "XREADGROUP GROUP crew ann STREAMS jobs 0")
 	status, body := p.scrape(t, "")
 	if status != http.StatusOK {
 		t.Fatalf("%d: %s", status, body)
@@ -92,14 +89,14 @@ func TestScrape(t *testing.T) {
 			t.Errorf("no %s was timed in\n%s", name, body)
 		}
 	}
-	c.do(t, "CONFIG SET requirepass sesame")
+	c.Do(t, "CONFIG SET requirepass sesame")
 	if status, _ := p.scrape(t, ""); status != http.StatusUnauthorized {
 		t.Errorf("without the password: %d", status)
 	}
 	if status, body := p.scrape(t, "sesame"); status != http.StatusOK {
 		t.Errorf("with the password: %d %s", status, body)
 	}
-	c.do(t, "ACL SETUSER default resetkeys")
+	c.Do(t, "ACL SETUSER default resetkeys")
 	if _, body := p.scrape(t, "sesame"); !strings.Contains(body, "\nmillrace_streams_unreadable 1\n") {
 		t.Errorf("a user without the right to read keys is not told:\n%s", body)
 	}
@@ -109,7 +106,7 @@ func TestScrape(t *testing.T) {
 // otherwise, nor a partition without a leader from one whose leader is not scraped.
 func TestNodesTellOfEachOtherInMetrics(t *testing.T) {
 	t.Parallel()
-	nodes, _ := threeNodes(t, onHTTP("auto"))
+	nodes, _ := threeNodes(t, servertest.OnHTTP("auto"))
 	cluster := nodes[0].disk.DataDir.Node().ClusterID
 	tells := func(p *process, lines ...string) func() bool {
 		return func() bool {
@@ -133,12 +130,12 @@ func TestNodesTellOfEachOtherInMetrics(t *testing.T) {
 // Workers with an old password must not lock out those beside them that have the right one.
 func TestRightLoginsPassWhileWrongOnesWait(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), onHTTP("auto"))
-	dial(t, p).must(t, "CONFIG SET requirepass sesame")
+	p := start(t, newDisk(), servertest.OnHTTP("auto"))
+	dial(t, p).Must(t, "CONFIG SET requirepass sesame")
 	for range 200 { // the first ten are answered at once, all others late
-		must.OK(t, dial(t, p).send("AUTH thyme"))
+		must.OK(t, dial(t, p).SendLines("AUTH thyme"))
 	}
-	dial(t, p).must(t, "AUTH sesame")
+	dial(t, p).Must(t, "AUTH sesame")
 	if status, body := p.scrape(t, "sesame"); status != http.StatusOK {
 		t.Errorf("over HTTP: %d %s", status, body)
 	}
@@ -147,9 +144,9 @@ func TestRightLoginsPassWhileWrongOnesWait(t *testing.T) {
 // A login that was taken back ends at once, also for calls that share connections.
 func TestChangeOfUsersHoldsAtOnceForTheAPI(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), onHTTP("auto"))
+	p := start(t, newDisk(), servertest.OnHTTP("auto"))
 	operator := dial(t, p)
-	operator.must(t, "XADD s * f v")
+	operator.Must(t, "XADD s * f v")
 	call := func(login string) int {
 		t.Helper()
 		r, err := http.NewRequest("GET", "http://"+p.http.addr()+"/v1/streams/s/entries", nil)
@@ -172,7 +169,7 @@ func TestChangeOfUsersHoldsAtOnceForTheAPI(t *testing.T) {
 		{"on", "ann:new", 200},
 		{"-xrange", "ann:new", 403},
 	} {
-		operator.must(t, "ACL SETUSER ann "+row.rules)
+		operator.Must(t, "ACL SETUSER ann "+row.rules)
 		if status := call(row.login); status != row.status {
 			t.Errorf("after %s, %s gets %d, want %d", row.rules, row.login, status, row.status)
 		}
@@ -181,8 +178,8 @@ func TestChangeOfUsersHoldsAtOnceForTheAPI(t *testing.T) {
 
 // What comes bit by bit must not wait in a proxy. nginx keeps 4 KB of other answers.
 func TestLiveAnswersPassProxies(t *testing.T) {
-	p := start(t, newDisk(), onHTTP("auto"))
-	dial(t, p).must(t, "XADD s * f v")
+	p := start(t, newDisk(), servertest.OnHTTP("auto"))
+	dial(t, p).Must(t, "XADD s * f v")
 	for path, accept := range map[string]string{
 		"/": "text/event-stream", "/v1/streams/s/follow": "text/event-stream", "/v1/channels/c/messages": "", "/run?command=PING": "text/plain", "/tail": "text/plain",
 	} {
@@ -204,14 +201,14 @@ func TestLiveAnswersPassProxies(t *testing.T) {
 
 // The dashboard and the alerts stand beside the program, and ask for its metrics by name.
 func TestDashboardAndAlertsAskForWhatIsExported(t *testing.T) {
-	p := start(t, newDisk(), onHTTP("auto"), func(c *config.Config) { c.BackupTo, c.BackupLog = "/", true })
+	p := start(t, newDisk(), servertest.OnHTTP("auto"), func(c *config.Config) { c.BackupTo, c.BackupLog = "/", true })
 	c := dial(t, p)
-	c.do(t, "SET k v EX 100")
-	c.do(t, "XADD jobs * task a")
-	c.do(t, "XGROUP CREATE jobs crew 0")
-	c.do(t, "XREADGROUP GROUP crew ann STREAMS jobs >")
-	c.do(t, "XQ.TOPIC orders SHARDS 1")
-	c.do(t, "XADD")
+	c.Do(t, "SET k v EX 100")
+	c.Do(t, "XADD jobs * task a")
+	c.Do(t, "XGROUP CREATE jobs crew 0")
+	c.Do(t, "XREADGROUP GROUP crew ann STREAMS jobs >")
+	c.Do(t, "XQ.TOPIC orders SHARDS 1")
+	c.Do(t, "XADD")
 	_, body := p.scrape(t, "")
 	name := regexp.MustCompile(`\b(?:redis|millrace)_[a-z_]+\b`)
 	exported := map[string]bool{}
@@ -241,12 +238,12 @@ func TestHTTPAddressThatIsTaken(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	must.OK(t, err)
 	defer ln.Close()
-	p := launch(t, newDisk(), testConfig(onHTTP(ln.Addr().String())))
+	p := launch(t, newDisk(), servertest.Config(servertest.OnHTTP(ln.Addr().String())))
 	if err := p.wait(t); err == nil || !strings.Contains(err.Error(), "--http-addr") {
 		t.Errorf("a start with a taken address: %v", err)
 	}
 	addr := fmt.Sprintf("127.0.0.1:%d", ln.Addr().(*net.TCPAddr).Port-2000)
-	h, err := listenForHTTP(testConfig(onHTTP("auto"), func(c *config.Config) { c.Addr = addr }), addr, nil, discard)
+	h, err := listenForHTTP(servertest.Config(servertest.OnHTTP("auto"), func(c *config.Config) { c.Addr = addr }), addr, nil, discard)
 	if err != nil || h != nil {
 		t.Errorf("a start whose port for HTTP is taken, and was not chosen: %v, %v", h, err)
 	}

@@ -9,16 +9,17 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // callInScript is followed by a key and a command.
 const callInScript = "EVAL return(redis.call(unpack(ARGV))) 1 "
 
 func TestAbortNeedsPermissionForXDEL(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	onTopic(t, func(t *testing.T, _ *process, c *servertest.Client) {
+		c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
 		for _, key := range []string{"s", "t"} {
-			c.expect(t, runningJobs(t, c, key)(`
+			c.Expect(t, servertest.RunningJobs(t, c, key)(`
 				ACL SETUSER ann reset on >x allkeys allcommands -xdel (+xdel ~other)
 				ACL DRYRUN ann XQ.ABORT KEY #0 => no permissions
 				AUTH ann x
@@ -58,41 +59,41 @@ const (
 )
 
 func TestJobsFinishAboveMaxMemory(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
-		plain, sharded := runningJobs(t, c, "s"), runningJobs(t, c, "t")
-		c.expect(t, sharded("XQ.NACK t g c FAIL IDS 1 #3 ERROR @\nXQ.JOB t g #3 => error @"))
-		c.must(t, "CONFIG SET maxmemory 1mb")
-		waittest.Until(t, "memory is full", func() bool { return c.do(t, "SET k v") != "OK" })
-		c.expect(t, plain(jobsWithoutSpace+scriptsWithoutSpace)+sharded(jobsWithoutSpace))
+	onTopic(t, func(t *testing.T, _ *process, c *servertest.Client) {
+		c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
+		plain, sharded := servertest.RunningJobs(t, c, "s"), servertest.RunningJobs(t, c, "t")
+		c.Expect(t, sharded("XQ.NACK t g c FAIL IDS 1 #3 ERROR @\nXQ.JOB t g #3 => error @"))
+		c.Must(t, "CONFIG SET maxmemory 1mb")
+		waittest.Until(t, "memory is full", func() bool { return c.Do(t, "SET k v") != "OK" })
+		c.Expect(t, plain(jobsWithoutSpace+scriptsWithoutSpace)+sharded(jobsWithoutSpace))
 	})
 }
 
 func TestJobsFinishOnAFullDisk(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		network := meshtest.New()
 		nodes, disks := startOnSmallDisks(t, network, func(*config.Config) {})
 		conn, err := network.Dial("client:1")(t.Context(), nodes[0].addr)
 		must.OK(t, err)
 		defer conn.Close()
-		c := newClient(conn)
-		c.expect(t, "XGROUP CREATE s g 0 MKSTREAM\nXQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
-		plain, sharded := runningJobs(t, c, "s"), runningJobs(t, c, "t")
-		c.must(t, "SET big "+strings.Repeat("v", 1<<20))
+		c := servertest.NewClient(conn)
+		c.Expect(t, "XGROUP CREATE s g 0 MKSTREAM\nXQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
+		plain, sharded := servertest.RunningJobs(t, c, "s"), servertest.RunningJobs(t, c, "t")
+		c.Must(t, "SET big "+strings.Repeat("v", 1<<20))
 		time.Sleep(spaceReportDelay)
 		disks[0].SetLimit(disks[0].Used() + nodes[0].disk.LogMargin(nodes[0].disk.Space()))
 		time.Sleep(spaceReportDelay)
-		c.expect(t, "SET k v => ^MISCONF"+plain(jobsWithoutSpace+scriptsWithoutSpace)+sharded(jobsWithoutSpace))
+		c.Expect(t, "SET k v => ^MISCONF"+plain(jobsWithoutSpace+scriptsWithoutSpace)+sharded(jobsWithoutSpace))
 	})
 }
 
 func TestJobCommandsBelowTheirLevel(t *testing.T) {
 	t.Parallel()
 	c := dial(t, upgradedFrom(t, 5))
-	c.expect(t, "XGROUP CREATE s g 0 MKSTREAM\nXQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
+	c.Expect(t, "XGROUP CREATE s g 0 MKSTREAM\nXQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
 	for _, key := range []string{"s", "t"} {
-		id := c.must(t, "XADD "+key+" * k 1").(string)
-		c.expect(t, strings.NewReplacer("KEY", key, "#", id, "LATER", "becomes available").Replace(`
+		id := c.Must(t, "XADD "+key+" * k 1").(string)
+		c.Expect(t, strings.NewReplacer("KEY", key, "#", id, "LATER", "becomes available").Replace(`
 			XQ.SET KEY GROUP g ACKWAIT 9000000 HISTORY 1000 => LATER
 			XQ.SET KEY GROUP g ACKWAIT 9000000
 			XQ.ALTER KEY GROUP g HISTORYBYTES 9000 => LATER

@@ -13,16 +13,17 @@ import (
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/migrate/redisimport"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // recordJobs gives the stream a and the topic t records of each kind. It returns the script for
 // client.expect that checks them.
-func recordJobs(t *testing.T, c *client) (check string) {
-	c.expect(t, "XGROUP CREATE a g 0 MKSTREAM\nXQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
+func recordJobs(t *testing.T, c *servertest.Client) (check string) {
+	c.Expect(t, "XGROUP CREATE a g 0 MKSTREAM\nXQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
 	for _, key := range []string{"a", "t"} {
-		fill := runningJobs(t, c, key)
-		c.expect(t, fill(`
+		fill := servertest.RunningJobs(t, c, key)
+		c.Expect(t, fill(`
 			XQ.ACK KEY g #0 saved
 			XQ.TOUCH KEY g c IDS 1 #1 PROGRESS half
 			XQ.NACK KEY g c FATAL IDS 1 #2 ERROR boom
@@ -38,31 +39,31 @@ func recordJobs(t *testing.T, c *client) (check string) {
 
 func TestJobRecordsSurviveCopiesAndBackups(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), inPartitions(2))
+	p := start(t, newDisk(), servertest.InPartitions(2))
 	c := dial(t, p)
 	check := recordJobs(t, c)
-	c.expect(t, "COPY a {a}2\nXQ.SET a GROUP g ACKWAIT 1000 HISTORY 0\nRENAME {a}2 a"+check)
-	c.mustWords(t, "RESTORE", "a", "0", fmt.Sprint(c.must(t, "DUMP a")), "REPLACE")
-	c.expect(t, check)
+	c.Expect(t, "COPY a {a}2\nXQ.SET a GROUP g ACKWAIT 1000 HISTORY 0\nRENAME {a}2 a"+check)
+	c.DoWords(t, "RESTORE", "a", "0", fmt.Sprint(c.Must(t, "DUMP a")), "REPLACE")
+	c.Expect(t, check)
 	dir := filepath.Join(t.TempDir(), "restored")
 	_, err := Restore(bytes.NewReader(backupOf(t, p)), dir, RestoreOptions{Partitions: 3})
 	must.OK(t, err)
-	dial(t, start(t, vfs.OS(), inPartitions(3), func(c *config.Config) { c.Dir = dir })).expect(t, check)
+	dial(t, start(t, vfs.OS(), servertest.InPartitions(3), func(c *config.Config) { c.Dir = dir })).Expect(t, check)
 }
 
 func TestJobRecordsSurviveASplit(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		c := newClockCluster(t, 3)
 		c.start()
-		check := recordJobs(t, c.nodes[0].client)
-		c.nodes[0].must(t, "MILLRACE SPLIT 1 9000")
+		check := recordJobs(t, c.nodes[0].Client)
+		c.nodes[0].Must(t, "MILLRACE SPLIT 1 9000")
 		time.Sleep(10 * time.Second)
-		c.nodes[1].expect(t, `MILLRACE OVERVIEW => "slots":"9000-16383","bytes"`+check)
+		c.nodes[1].Expect(t, `MILLRACE OVERVIEW => "slots":"9000-16383","bytes"`+check)
 	})
 }
 
 func TestJobRecordsReachAStandby(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		c, standby, shared := newClockCluster(t, 1), newClockCluster(t, 1), newDisk()
 		must.OK(t, shared.MkdirAll(backupDir, 0o700))
 		c.backups, standby.backups = shared, shared
@@ -71,12 +72,12 @@ func TestJobRecordsReachAStandby(t *testing.T) {
 		c.start()
 		time.Sleep(5 * time.Second)
 		standby.start()
-		check := recordJobs(t, c.nodes[0].client)
-		c.nodes[0].must(t, "MILLRACE DEMOTE")
+		check := recordJobs(t, c.nodes[0].Client)
+		c.nodes[0].Must(t, "MILLRACE DEMOTE")
 		time.Sleep(5 * time.Second)
-		standby.nodes[0].expect(t, check)
-		standby.nodes[0].must(t, "MILLRACE PROMOTE")
-		standby.nodes[0].expect(t, check)
+		standby.nodes[0].Expect(t, check)
+		standby.nodes[0].Must(t, "MILLRACE PROMOTE")
+		standby.nodes[0].Expect(t, check)
 	})
 }
 
@@ -102,10 +103,10 @@ func TestImportChecksTheLevelOfJobRecordsFirst(t *testing.T) {
 
 func TestAckWaitOfAJobRestartsWithTheCluster(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
-		inVirtualTime(t, func(t *testing.T) {
+		servertest.InVirtualTime(t, func(t *testing.T) {
 			c := newClockCluster(t, nodes)
 			c.start()
-			c.nodes[0].expect(t, `
+			c.nodes[0].Expect(t, `
 				XGROUP CREATE a g 0 MKSTREAM
 				XQ.SET a GROUP g ACKWAIT 60000
 				XADD a 1 k v
@@ -115,10 +116,10 @@ func TestAckWaitOfAJobRestartsWithTheCluster(t *testing.T) {
 			time.Sleep(time.Minute)
 			c.start()
 			for _, n := range c.nodes {
-				n.expect(t, "XQ.JOB a g 1 BLOCK 1 => running\nXQ.JOB a g 1 => running")
+				n.Expect(t, "XQ.JOB a g 1 BLOCK 1 => running\nXQ.JOB a g 1 => running")
 			}
 			time.Sleep(2 * time.Minute)
-			c.nodes[0].expect(t, "XQ.JOB a g 1 => retrying\nXADD a 2 k v\nXQ.JOB a g 1 => retrying")
+			c.nodes[0].Expect(t, "XQ.JOB a g 1 => retrying\nXADD a 2 k v\nXQ.JOB a g 1 => retrying")
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // waiting returns a setting that has a node wait at addr until it is told which cluster to join.
@@ -23,20 +24,20 @@ func TestNodeThatWaitsIsAdded(t *testing.T) {
 	t.Parallel()
 	first := start(t, newDisk(), clustered(nil))
 	c := dial(t, first)
-	c.must(t, "XADD k * f v")
+	c.Must(t, "XADD k * f v")
 	addr, disk := ports.Reserve(t), newDisk()
-	launched := launch(t, disk, testConfig(clustered(nil), waiting(addr)))
+	launched := launch(t, disk, servertest.Config(clustered(nil), waiting(addr)))
 	var reply any
 	waittest.Until(t, "it waits and is added", func() bool { // the node may not listen yet
-		reply = c.do(t, "MILLRACE ADD "+addr)
+		reply = c.Do(t, "MILLRACE ADD "+addr)
 		return reply == "OK"
 	})
 	<-launched.Ready
 	waittest.Until(t, "both are voters", func() bool { return first.votersEverywhere(2) })
-	if n := dial(t, launched).must(t, "XLEN k"); n != int64(1) {
+	if n := dial(t, launched).Must(t, "XLEN k"); n != int64(1) {
 		t.Errorf("%v entries", n)
 	}
-	reply = c.do(t, "MILLRACE ADD "+addr)
+	reply = c.Do(t, "MILLRACE ADD "+addr)
 	if !strings.Contains(fmt.Sprint(reply), "already belongs to cluster "+first.disk.DataDir.Node().ClusterID) {
 		t.Errorf("added again: %v", reply)
 	}
@@ -51,7 +52,7 @@ func TestNodeWithAClusterIsNotAdded(t *testing.T) {
 		first.bootstrap.Listener.Addr().String(): "dialled itself",
 		ports.Reserve(t):                         "connection refused",
 	} {
-		reply := fmt.Sprint(dial(t, first).do(t, "MILLRACE ADD "+addr))
+		reply := fmt.Sprint(dial(t, first).Do(t, "MILLRACE ADD "+addr))
 		if !strings.HasPrefix(reply, "ERR node at "+addr) || !strings.Contains(reply, says) {
 			t.Errorf("%s: %s, want %s", addr, reply, says)
 		}
@@ -74,11 +75,11 @@ func TestWaitingNodeIsCareful(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		_, err := open(ctx, Outside{FS: newDisk()}, testConfig(clustered(nil), waiting(addr)), discard)
+		_, err := open(ctx, Outside{FS: newDisk()}, servertest.Config(clustered(nil), waiting(addr)), discard)
 		ended <- err
 	}()
 	waittest.Until(t, "it turns the stranger away", func() bool {
-		return strings.Contains(fmt.Sprint(dial(t, stranger).do(t, "MILLRACE ADD "+addr)), "different cluster secrets")
+		return strings.Contains(fmt.Sprint(dial(t, stranger).Do(t, "MILLRACE ADD "+addr)), "different cluster secrets")
 	})
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
@@ -86,9 +87,9 @@ func TestWaitingNodeIsCareful(t *testing.T) {
 	}
 	disk := newDisk()
 	alone := start(t, disk)
-	dial(t, alone).must(t, "XADD k * f v")
+	dial(t, alone).Must(t, "XADD k * f v")
 	alone.stop(t)
-	p := launch(t, disk, testConfig(clustered(nil), func(c *config.Config) { c.Partitions = 1 }, waiting(ports.Reserve(t))))
+	p := launch(t, disk, servertest.Config(clustered(nil), func(c *config.Config) { c.Partitions = 1 }, waiting(ports.Reserve(t))))
 	if err := p.wait(t); err == nil || !strings.Contains(err.Error(), "the data directory belongs to a standalone node") {
 		t.Errorf("ended with %v", err)
 	}
@@ -110,7 +111,7 @@ func TestStopWhileItWaitsToJoin(t *testing.T) {
 			}), nil))
 			ctx, cancel := context.WithCancel(t.Context())
 			ended := make(chan error, 1)
-			c := testConfig(clustered(nil), func(c *config.Config) { c.Dir, c.Join = t.TempDir(), join })
+			c := servertest.Config(clustered(nil), func(c *config.Config) { c.Dir, c.Join = t.TempDir(), join })
 			go func() { ended <- Run(ctx, c, logger, func(string) { t.Error("serves") }) }()
 			select {
 			case <-said:

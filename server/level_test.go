@@ -17,16 +17,17 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // live runs a version of the program on a disk while use has a client of it. It returns the error
 // with which the node ended.
-func live(t *testing.T, disk vfs.FS, table *commands.Table, use func(*client)) error {
+func live(t *testing.T, disk vfs.FS, table *commands.Table, use func(*servertest.Client)) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	n, err := OpenOn(ctx, Outside{FS: disk, Table: table}, testConfig(func(c *config.Config) { c.Partitions = 3 }), discard)
+	n, err := OpenOn(ctx, Outside{FS: disk, Table: table}, servertest.Config(func(c *config.Config) { c.Partitions = 3 }), discard)
 	if err != nil {
 		return err
 	}
@@ -52,25 +53,25 @@ func TestDirectoryAndVersions(t *testing.T) {
 	disk := newDisk()
 	older, newer := commandstest.OlderTable("append"), commandstest.NewerTable("append", "xlen")
 	before, after := fmt.Sprint(older.Level()), fmt.Sprint(newer.Level())
-	want := func(c *client, command string, want any) {
+	want := func(c *servertest.Client, command string, want any) {
 		t.Helper()
-		if got := c.do(t, command); got != want {
+		if got := c.Do(t, command); got != want {
 			t.Errorf("%s: %v, want %v", command, got, want)
 		}
 	}
-	level := func(c *client) string {
-		info, _ := c.do(t, "INFO server").(string)
+	level := func(c *servertest.Client) string {
+		info, _ := c.Do(t, "INFO server").(string)
 		_, rest, _ := strings.Cut(info, "millrace_level:")
 		line, _, _ := strings.Cut(rest, "\r\n")
 		return line
 	}
 	steps := []struct {
 		table   *commands.Table
-		use     func(*client)
+		use     func(*servertest.Client)
 		refused bool
 	}{
-		{table: older, use: func(c *client) { want(c, "SET k a", "OK") }},
-		{table: newer, use: func(c *client) {
+		{table: older, use: func(c *servertest.Client) { want(c, "SET k a", "OK") }},
+		{table: newer, use: func(c *servertest.Client) {
 			want(c, "XLEN s", int64(0)) // new, too, but it only reads
 			want(c, "SET k b", "OK")
 			want(c, "SAVE", "OK")
@@ -78,19 +79,19 @@ func TestDirectoryAndVersions(t *testing.T) {
 				t.Errorf("level %s before anything new", got)
 			}
 		}},
-		{table: older, use: func(c *client) { want(c, "GET k", "b") }},
-		{table: newer, use: func(c *client) {
+		{table: older, use: func(c *servertest.Client) { want(c, "GET k", "b") }},
+		{table: newer, use: func(c *servertest.Client) {
 			want(c, "APPEND k c", int64(2))
 			want(c, "APPEND k d", int64(3))
 		}},
 		{table: older, refused: true},
-		{table: newer, use: func(c *client) {
+		{table: newer, use: func(c *servertest.Client) {
 			want(c, "GET k", "bcd")
 			want(c, "SAVE", "OK")
 			want(c, "SAVE", "OK") // the second snapshot lets the log before the first one go
 		}},
 		{table: older, refused: true},
-		{table: newer, use: func(c *client) {
+		{table: newer, use: func(c *servertest.Client) {
 			want(c, "GET k", "bcd")
 			if got := level(c); got != after {
 				t.Errorf("level %s in the end", got)
@@ -114,9 +115,9 @@ func TestUpgradeOfANodeOnItsOwn(t *testing.T) {
 	t.Parallel()
 	older, newer := commandstest.OlderTable(), control.NewTable()
 	knows := strconv.Itoa(int(newer.Level()))
-	level := func(want string) func(*client) {
-		return func(c *client) {
-			if info := c.do(t, "INFO server"); !strings.Contains(fmt.Sprint(info), "millrace_level:"+want+"\r\n") {
+	level := func(want string) func(*servertest.Client) {
+		return func(c *servertest.Client) {
+			if info := c.Do(t, "INFO server"); !strings.Contains(fmt.Sprint(info), "millrace_level:"+want+"\r\n") {
 				t.Errorf("not at level %s: %v", want, info)
 			}
 		}
@@ -124,13 +125,13 @@ func TestUpgradeOfANodeOnItsOwn(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		first *commands.Table
-		next  func(*client)
+		next  func(*servertest.Client)
 	}{
 		{"new directory", newer, level(knows)},
-		{"older directory", older, func(c *client) {
-			c.must(t, "SET k a")
+		{"older directory", older, func(c *servertest.Client) {
+			c.Must(t, "SET k a")
 			level(strconv.Itoa(int(older.Level())))(c)
-			c.must(t, "MILLRACE UPGRADE")
+			c.Must(t, "MILLRACE UPGRADE")
 			level(knows)(c)
 		}},
 	} {
@@ -138,8 +139,8 @@ func TestUpgradeOfANodeOnItsOwn(t *testing.T) {
 			disk := newDisk()
 			for _, life := range []struct {
 				table *commands.Table
-				use   func(*client)
-			}{{row.first, func(*client) {}}, {newer, row.next}, {newer, level(knows)}} {
+				use   func(*servertest.Client)
+			}{{row.first, func(*servertest.Client) {}}, {newer, row.next}, {newer, level(knows)}} {
 				must.OK(t, live(t, disk, life.table, life.use))
 			}
 			if err := live(t, disk, older, nil); !errors.Is(err, replication.ErrNewer) {
@@ -153,10 +154,10 @@ func TestUpgradeOfANodeOnItsOwn(t *testing.T) {
 func TestNewCommandInATransaction(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
-	must.OK(t, live(t, disk, commandstest.OlderTable("append"), func(*client) {}))
-	err := live(t, disk, commandstest.NewerTable("append"), func(c *client) {
+	must.OK(t, live(t, disk, commandstest.OlderTable("append"), func(*servertest.Client) {}))
+	err := live(t, disk, commandstest.NewerTable("append"), func(c *servertest.Client) {
 		for _, command := range []string{"MULTI", "SET k a", "APPEND k b", "EXEC"} {
-			c.must(t, command)
+			c.Must(t, command)
 		}
 	})
 	must.OK(t, err)
@@ -168,11 +169,13 @@ func TestNewCommandInATransaction(t *testing.T) {
 func TestStandaloneNodeWarnsUntilItsLevelIsRaised(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
-	must.OK(t, live(t, disk, commandstest.TableAt(3), func(*client) {}))
+	must.OK(t, live(t, disk, commandstest.TableAt(3), func(*servertest.Client) {}))
 	for _, want := range []bool{true, false} {
 		var log strings.Builder
-		p := run(t, func() (*Node, error) { return OpenFS(disk, testConfig(), slog.New(slog.NewTextHandler(&log, nil))) }).awaitReady(t)
-		dial(t, p).must(t, "MILLRACE UPGRADE")
+		p := run(t, func() (*Node, error) {
+			return OpenFS(disk, servertest.Config(), slog.New(slog.NewTextHandler(&log, nil)))
+		}).awaitReady(t)
+		dial(t, p).Must(t, "MILLRACE UPGRADE")
 		must.OK(t, p.stop(t))
 		if strings.Contains(log.String(), "node-level-too-low") != want {
 			t.Errorf("want a warning: %t; log: %s", want, &log)
@@ -182,21 +185,21 @@ func TestStandaloneNodeWarnsUntilItsLevelIsRaised(t *testing.T) {
 
 func TestUpgradeConvertsOrderedGroupsAndEndsTheirWarning(t *testing.T) {
 	t.Parallel()
-	disk, log := newDisk(), new(heard)
+	disk, log := newDisk(), new(servertest.Log)
 	open := func(table *commands.Table) *process {
 		return run(t, func() (*Node, error) {
-			return OpenOn(t.Context(), Outside{FS: disk, Table: table}, testConfig(inPartitions(2)), slog.New(slog.NewTextHandler(log, nil)))
+			return OpenOn(t.Context(), Outside{FS: disk, Table: table}, servertest.Config(servertest.InPartitions(2)), slog.New(slog.NewTextHandler(log, nil)))
 		}).awaitReady(t)
 	}
 	p := open(commandstest.TableAt(4))
 	c := dial(t, p)
-	c.must(t, "XQ.TOPIC topic SHARDS 2 KEY k")
-	c.expect(t, `
+	c.Must(t, "XQ.TOPIC topic SHARDS 2 KEY k")
+	c.Expect(t, `
 		XGROUP CREATE capped g 0 MKSTREAM
 		XQ.SET capped MAXLEN 100
 		XQ.SET capped GROUP g ACKWAIT 9000000 DEADLETTER 1 {capped}.dead`)
 	for _, key := range []string{"jobs", "topic"} {
-		c.expect(t, strings.ReplaceAll(`
+		c.Expect(t, strings.ReplaceAll(`
 			XADD @ * k a
 			XADD @ * k a
 			XGROUP CREATE @ g 0
@@ -207,10 +210,10 @@ func TestUpgradeConvertsOrderedGroupsAndEndsTheirWarning(t *testing.T) {
 	must.OK(t, p.stop(t))
 	c = dial(t, open(control.NewTable()))
 	const names = "capped / g, jobs / g and topic / g"
-	waittest.Until(t, "the log names the groups", func() bool { return strings.Contains(log.end(), names) })
-	c.expect(t, `MILLRACE OVERVIEW => "queue-level-too-low","bad":false.*`+names)
-	c.must(t, "MILLRACE UPGRADE")
-	has := func(command, text string) bool { return strings.Contains(fmt.Sprint(c.must(t, command)), text) }
+	waittest.Until(t, "the log names the groups", func() bool { return strings.Contains(log.End(), names) })
+	c.Expect(t, `MILLRACE OVERVIEW => "queue-level-too-low","bad":false.*`+names)
+	c.Must(t, "MILLRACE UPGRADE")
+	has := func(command, text string) bool { return strings.Contains(fmt.Sprint(c.Must(t, command)), text) }
 	waittest.Until(t, "the groups are converted", func() bool {
 		return has("XQ.INFO jobs", "lag-blocked 1") && has("XQ.INFO topic", "lag-blocked 1")
 	})
@@ -221,12 +224,12 @@ func TestUpgradeConvertsOrderedGroupsAndEndsTheirWarning(t *testing.T) {
 func TestDeadIDKeepsTheLevel(t *testing.T) {
 	t.Parallel()
 	disk, older := newDisk(), commandstest.TableAt(feature.JobRecords-1)
-	must.OK(t, live(t, disk, older, func(c *client) { c.must(t, "SET k a") }))
-	must.OK(t, live(t, disk, control.NewTable(), func(c *client) {
-		if got := fmt.Sprint(c.do(t, "XQ.NACK s g c FATAL IDS 1 0-0 DEADID 0-0")); !strings.Contains(got, "not available yet") {
+	must.OK(t, live(t, disk, older, func(c *servertest.Client) { c.Must(t, "SET k a") }))
+	must.OK(t, live(t, disk, control.NewTable(), func(c *servertest.Client) {
+		if got := fmt.Sprint(c.Do(t, "XQ.NACK s g c FATAL IDS 1 0-0 DEADID 0-0")); !strings.Contains(got, "not available yet") {
 			t.Error(got)
 		}
-		c.must(t, "SET k b")
+		c.Must(t, "SET k b")
 	}))
-	must.OK(t, live(t, disk, older, func(*client) {}))
+	must.OK(t, live(t, disk, older, func(*servertest.Client) {}))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // Clients reach a node by its address, by TLS and from within its process. An entry that one of
@@ -22,11 +23,11 @@ func TestClientsOfAllKindsMeet(t *testing.T) {
 	p := start(t, newDisk(), secured(ca))
 
 	browser := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 7), Port: 50123}
-	clients := map[string]*client{"plain": dial(t, p)}
+	clients := map[string]*servertest.Client{"plain": dial(t, p)}
 	connect := func(name string, nc net.Conn, err error) {
 		must.OK(t, err)
 		t.Cleanup(func() { nc.Close() })
-		clients[name] = newClient(nc)
+		clients[name] = servertest.NewClient(nc)
 	}
 	nc, err := tls.Dial("tcp", p.addrs.tls, ca.Config(""))
 	connect("TLS", nc, err)
@@ -36,19 +37,19 @@ func TestClientsOfAllKindsMeet(t *testing.T) {
 	for name, writer := range clients {
 		for other, c := range clients {
 			if other != name {
-				must.OK(t, c.send("XREAD BLOCK 0 STREAMS s $"))
+				must.OK(t, c.SendLines("XREAD BLOCK 0 STREAMS s $"))
 			}
 		}
 		p.blocked(t, len(clients)-1)
-		writer.must(t, "XADD s * from "+strings.ToLower(name))
+		writer.Must(t, "XADD s * from "+strings.ToLower(name))
 		for other, c := range clients {
 			if other != name {
-				if got, err := c.receive(); err != nil || got == nil {
+				if got, err := c.Next(); err != nil || got == nil {
 					t.Errorf("%s hears nothing of %s: %v", other, name, err)
 				}
 			}
 		}
-		if list := writer.must(t, "CLIENT LIST").(string); strings.Count(list, "\n") != len(clients) || !strings.Contains(list, "addr="+browser.String()) {
+		if list := writer.Must(t, "CLIENT LIST").(string); strings.Count(list, "\n") != len(clients) || !strings.Contains(list, "addr="+browser.String()) {
 			t.Errorf("%s sees\n%s", name, list)
 		}
 	}
@@ -56,7 +57,7 @@ func TestClientsOfAllKindsMeet(t *testing.T) {
 		t.Error(err)
 	}
 	for name, c := range clients {
-		if got, err := c.receive(); err == nil {
+		if got, err := c.Next(); err == nil {
 			t.Errorf("%s got %v from a node that has ended", name, got)
 		}
 	}
@@ -85,7 +86,7 @@ func TestNodeWhoseAddressIsTakenJoinsNothing(t *testing.T) {
 		"cluster-addr": {func(c *config.Config) { c.ClusterAddr = taken.Addr().String() }, "other nodes on " + taken.Addr().String()},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := launch(t, newDisk(), testConfig(clustered(first), row.set))
+			p := launch(t, newDisk(), servertest.Config(clustered(first), row.set))
 			err := p.wait(t)
 			if err == nil || !strings.Contains(err.Error(), row.names) || !strings.Contains(err.Error(), "already in use: stop the process that is using the ") {
 				t.Errorf("ended with %v", err)
@@ -97,7 +98,7 @@ func TestNodeWhoseAddressIsTakenJoinsNothing(t *testing.T) {
 	}
 	t.Run("after a start that failed nothing is left", func(t *testing.T) {
 		disk := newDisk()
-		p := launch(t, disk, testConfig(clustered(first), func(c *config.Config) { c.Addr = taken.Addr().String() }))
+		p := launch(t, disk, servertest.Config(clustered(first), func(c *config.Config) { c.Addr = taken.Addr().String() }))
 		if p.wait(t) == nil {
 			t.Fatal("two have one address")
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // The log says so once, long before changes are refused.
@@ -29,17 +30,17 @@ func TestNearlyFullDiskAndMemoryAreLogged(t *testing.T) {
 	}
 	disk := newDisk()
 	p := run(t, func() (*Node, error) {
-		return OpenFS(disk, testConfig(func(c *config.Config) { c.SnapshotLogBytes = 64 << 20 }), logger)
+		return OpenFS(disk, servertest.Config(func(c *config.Config) { c.SnapshotLogBytes = 64 << 20 }), logger)
 	}).awaitReady(t)
 	c := dial(t, p)
 	if f := p.collector.Stats(stats.OfLog | stats.OfMemory); f.Log.DiskLow || f.Memory.Scarce || count("nearly") > 0 {
 		t.Errorf("at first: %+v, %+v", f.Log, f.Memory)
 	}
-	c.must(t, "SETRANGE large 50000000 x") // else a tenth of the memory is less than what comes and goes
+	c.Must(t, "SETRANGE large 50000000 x") // else a tenth of the memory is less than what comes and goes
 	disk.SetLimit(disk.Used() + 16<<20)
 	waittest.Until(t, "both alarms ring", func() bool {
 		// Again and again, as the memory in use falls when the garbage of the command above is found.
-		c.must(t, fmt.Sprint("CONFIG SET maxmemory ", p.memory.Used()*105/100))
+		c.Must(t, fmt.Sprint("CONFIG SET maxmemory ", p.memory.Used()*105/100))
 		f := p.collector.Stats(stats.OfLog | stats.OfMemory)
 		return f.Log.DiskLow && f.Memory.Scarce && count("disk is nearly full: free some space") == 1 && count("memory use is close to maxmemory") == 1
 	})

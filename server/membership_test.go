@@ -9,24 +9,24 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-// clustered makes a node a member of the cluster of by, or of a new cluster if by is nil. Many clusters run side by side here, so
-// their elections must not be in a hurry.
+// clustered makes a node a member of the cluster of by, or of a new cluster if by is nil.
 func clustered(by *process) func(*config.Config) {
 	return func(c *config.Config) {
-		c.ClusterAddr, c.ClusterSecret, c.Partitions, c.ElectionTimeout = "127.0.0.1:0", "open sesame", 2, 3*time.Second
+		servertest.Clustered(c)
 		if by != nil {
 			c.Join = by.bootstrap.Listener.Addr().String()
 		}
@@ -72,37 +72,37 @@ func (p *process) votersEverywhere(count int) bool {
 func TestThreeNodesAreOneServer(t *testing.T) {
 	t.Parallel()
 	nodes, _ := threeNodes(t)
-	var clients []*client
+	var clients []*servertest.Client
 	for _, p := range nodes {
 		clients = append(clients, dial(t, p))
 	}
 	for i := range 9 {
-		clients[i%3].must(t, fmt.Sprintf("XADD s%d 1-0 f v", i))
-		if n := clients[(i+1)%3].must(t, fmt.Sprintf("XLEN s%d", i)); n != int64(1) {
+		clients[i%3].Must(t, fmt.Sprintf("XADD s%d 1-0 f v", i))
+		if n := clients[(i+1)%3].Must(t, fmt.Sprintf("XLEN s%d", i)); n != int64(1) {
 			t.Errorf("stream s%d has %v entries on another node", i, n)
 		}
 	}
 	t.Run("copies", func(t *testing.T) {
-		waittest.Until(t, "WAIT counts the other voter that has what was acknowledged", func() bool { return clients[1].must(t, "WAIT 1 100") == int64(1) })
-		if reply := fmt.Sprint(clients[1].must(t, "WAITAOF 1 1 100")); reply != "[1 1]" {
+		waittest.Until(t, "WAIT counts the other voter that has what was acknowledged", func() bool { return clients[1].Must(t, "WAIT 1 100") == int64(1) })
+		if reply := fmt.Sprint(clients[1].Must(t, "WAITAOF 1 1 100")); reply != "[1 1]" {
 			t.Errorf("WAITAOF: %s", reply)
 		}
-		waittest.Until(t, "ROLE lists the others", func() bool { return len(clients[1].must(t, "ROLE").([]any)[2].([]any)) == 2 })
-		if info := fmt.Sprint(clients[1].must(t, "INFO replication")); !strings.Contains(info, "connected_slaves:2\r\nslave0:ip=127.0.0.1,port=") || !strings.Contains(info, "\r\nreplicas_differ:0\r\n") {
+		waittest.Until(t, "ROLE lists the others", func() bool { return len(clients[1].Must(t, "ROLE").([]any)[2].([]any)) == 2 })
+		if info := fmt.Sprint(clients[1].Must(t, "INFO replication")); !strings.Contains(info, "connected_slaves:2\r\nslave0:ip=127.0.0.1,port=") || !strings.Contains(info, "\r\nreplicas_differ:0\r\n") {
 			t.Errorf("INFO: %s", info)
 		}
 	})
 	t.Run("publish", func(t *testing.T) {
 		sub := dial(t, nodes[1])
-		sub.must(t, "SUBSCRIBE ch")
+		sub.Must(t, "SUBSCRIBE ch")
 		got := make(chan string, 1)
 		go func() {
-			m, err := sub.receive()
+			m, err := sub.Next()
 			got <- fmt.Sprint(m, err)
 		}()
 		var message string
 		waittest.Until(t, "a message comes", func() bool { // publish again each time, as the link may be down for the moment
-			clients[2].must(t, "PUBLISH ch hello")
+			clients[2].Must(t, "PUBLISH ch hello")
 			select {
 			case message = <-got:
 				return true
@@ -116,16 +116,16 @@ func TestThreeNodesAreOneServer(t *testing.T) {
 	})
 	t.Run("unblock", func(t *testing.T) {
 		waits := dial(t, nodes[1])
-		id := waits.must(t, "CLIENT ID").(int64)
+		id := waits.Must(t, "CLIENT ID").(int64)
 		if id>>38 != 1 {
 			t.Errorf("client %d is not of the second node", id)
 		}
-		must.OK(t, waits.send("XREAD BLOCK 0 STREAMS nothing $"))
+		must.OK(t, waits.SendLines("XREAD BLOCK 0 STREAMS nothing $"))
 		waittest.Until(t, "it waits", func() bool { return nodes[1].partitions.Stats.Blocked().Requests == 1 })
-		if n := clients[2].must(t, fmt.Sprintf("CLIENT UNBLOCK %d ERROR", id)); n != int64(1) {
+		if n := clients[2].Must(t, fmt.Sprintf("CLIENT UNBLOCK %d ERROR", id)); n != int64(1) {
 			t.Errorf("unblocked %v", n)
 		}
-		if reply, err := waits.receive(); err != nil || !strings.HasPrefix(fmt.Sprint(reply), "UNBLOCKED") {
+		if reply, err := waits.Next(); err != nil || !strings.HasPrefix(fmt.Sprint(reply), "UNBLOCKED") {
 			t.Errorf("%v, %v", reply, err)
 		}
 	})
@@ -144,7 +144,7 @@ func TestThreeNodesAreOneServer(t *testing.T) {
 	t.Run("figures", func(t *testing.T) {
 		waittest.Until(t, "the leaders know how far the others are", func() bool {
 			for i, c := range clients { // two of them are not on the node that leads the stream's partition
-				c.must(t, fmt.Sprintf("XADD figures * from %d", i))
+				c.Must(t, fmt.Sprintf("XADD figures * from %d", i))
 			}
 			forwarded, known := uint64(0), 0
 			for _, p := range nodes {
@@ -167,11 +167,11 @@ func TestRemovedNodeEndsAndIsReplaced(t *testing.T) {
 	t.Parallel()
 	nodes, disks := threeNodes(t)
 	c := dial(t, nodes[0])
-	c.must(t, "XADD s 1-0 f v")
+	c.Must(t, "XADD s 1-0 f v")
 	id := meta.FormatID(nodes[0].start.origin.Node)
 	remaining, reply := dial(t, nodes[1]), ""
 	waittest.Until(t, "the cluster knows that the other two keep up", func() bool {
-		reply = fmt.Sprint(remaining.do(t, "MILLRACE REMOVE "+id))
+		reply = fmt.Sprint(remaining.Do(t, "MILLRACE REMOVE "+id))
 		return !strings.Contains(reply, "unknown replication lag")
 	})
 	if reply != "OK" {
@@ -181,13 +181,13 @@ func TestRemovedNodeEndsAndIsReplaced(t *testing.T) {
 		t.Errorf("ended with %v", err)
 	}
 	waittest.Until(t, "two are left", func() bool { return nodes[1].votersEverywhere(2) && nodes[2].votersEverywhere(2) })
-	stale := launch(t, disks[0], testConfig(clustered(nil)))
+	stale := launch(t, disks[0], servertest.Config(clustered(nil)))
 	if err := stale.wait(t); EndingOf(err) != Removed {
 		t.Errorf("the stale directory started: %v", err)
 	}
 	fresh := start(t, newDisk(), clustered(nodes[2]))
 	waittest.Until(t, "three are there", func() bool { return nodes[1].votersEverywhere(3) })
-	if n := dial(t, fresh).must(t, "XLEN s"); n != int64(1) {
+	if n := dial(t, fresh).Must(t, "XLEN s"); n != int64(1) {
 		t.Errorf("the new node has %v entries", n)
 	}
 }
@@ -198,21 +198,21 @@ func TestNodeOnItsOwnBeginsACluster(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
 	p := start(t, disk)
-	dial(t, p).must(t, "XADD s 1-0 f v")
+	dial(t, p).Must(t, "XADD s 1-0 f v")
 	must.OK(t, p.stop(t))
 	p = start(t, disk, clustered(nil), func(c *config.Config) { c.Partitions = 1 })
 	second := start(t, newDisk(), clustered(p))
-	if n := dial(t, second).must(t, "XLEN s"); n != int64(1) {
+	if n := dial(t, second).Must(t, "XLEN s"); n != int64(1) {
 		t.Errorf("the second node has %v entries", n)
 	}
 	// The cluster has the highest level from the start, as the directory had it before. So an older
 	// node that wants to join is refused.
-	if got, want := fmt.Sprint(dial(t, second).must(t, "MILLRACE LEVEL")), fmt.Sprintf("[level %d ", p.outside.Table.Level()); !strings.HasPrefix(got, want) {
+	if got, want := fmt.Sprint(dial(t, second).Must(t, "MILLRACE LEVEL")), fmt.Sprintf("[level %d ", p.outside.Table.Level()); !strings.HasPrefix(got, want) {
 		t.Errorf("the cluster's level: %s, want %s", got, want)
 	}
 	waittest.Until(t, "both are voters", func() bool { return p.votersEverywhere(2) && second.votersEverywhere(2) })
 	must.OK(t, p.stop(t))
-	alone := launch(t, disk, testConfig())
+	alone := launch(t, disk, servertest.Config())
 	if err := alone.wait(t); err == nil || !strings.Contains(err.Error(), "cluster-addr must be set") {
 		t.Errorf("a member started without cluster-addr: %v", err)
 	}
@@ -230,28 +230,28 @@ func TestNodesAgreeOnWhatTheStateDependsOn(t *testing.T) {
 	disk := newDisk()
 	second := start(t, disk, clustered(first), with(16, 60))
 	c := dial(t, second)
-	if reply := fmt.Sprint(c.must(t, "CONFIG GET databases")); reply != "[databases 4]" {
+	if reply := fmt.Sprint(c.Must(t, "CONFIG GET databases")); reply != "[databases 4]" {
 		t.Errorf("the second node has %s", reply)
 	}
-	if reply := fmt.Sprint(c.do(t, "SELECT 5")); !strings.Contains(reply, "out of range") {
+	if reply := fmt.Sprint(c.Do(t, "SELECT 5")); !strings.Contains(reply, "out of range") {
 		t.Errorf("SELECT 5: %v", reply)
 	}
-	shows := func(c *client, entries string) func() bool {
+	shows := func(c *servertest.Client, entries string) func() bool {
 		return func() bool {
-			return fmt.Sprint(c.must(t, "CONFIG GET stream-node-max-entries")) == "[stream-node-max-entries "+entries+"]"
+			return fmt.Sprint(c.Must(t, "CONFIG GET stream-node-max-entries")) == "[stream-node-max-entries "+entries+"]"
 		}
 	}
 	if !shows(c, "50")() {
 		t.Error("the second node shows settings of its own")
 	}
-	c.must(t, "CONFIG SET stream-node-max-entries 70")
+	c.Must(t, "CONFIG SET stream-node-max-entries 70")
 	waittest.Until(t, "the first node shows what was set on the second", shows(dial(t, first), "70"))
 	waittest.Until(t, "both are voters", func() bool { return first.votersEverywhere(2) && second.votersEverywhere(2) })
 	must.OK(t, second.stop(t))
 	// The other node must be up, as one of two nodes is no majority.
 	again := start(t, disk, clustered(nil), with(32, 60))
 	c = dial(t, again)
-	if reply := fmt.Sprint(c.must(t, "CONFIG GET databases")); reply != "[databases 4]" || !shows(c, "70")() {
+	if reply := fmt.Sprint(c.Must(t, "CONFIG GET databases")); reply != "[databases 4]" || !shows(c, "70")() {
 		t.Errorf("started again it has %s", reply)
 	}
 }
@@ -263,13 +263,13 @@ func TestNodeWithDataDoesNotJoin(t *testing.T) {
 	first := start(t, newDisk(), clustered(nil))
 	disk := newDisk()
 	p := start(t, disk, func(c *config.Config) { c.Partitions = 2 })
-	dial(t, p).must(t, "XADD s 1-0 f v")
+	dial(t, p).Must(t, "XADD s 1-0 f v")
 	must.OK(t, p.stop(t))
-	joins := launch(t, disk, testConfig(clustered(first)))
+	joins := launch(t, disk, servertest.Config(clustered(first)))
 	if err := joins.wait(t); !errors.Is(err, cluster.ErrHasData) {
 		t.Errorf("it ended with %v", err)
 	}
-	if n := dial(t, start(t, disk)).must(t, "XLEN s"); n != int64(1) {
+	if n := dial(t, start(t, disk)).Must(t, "XLEN s"); n != int64(1) {
 		t.Errorf("on its own again it has %v entries", n)
 	}
 }
@@ -281,16 +281,16 @@ func TestJoinerIsKnownByItsDirectory(t *testing.T) {
 	for step := range 14 {
 		disk := newDisk()
 		hook, _ := vfs.StopAfter(step)
-		died := launch(t, vfs.WithFaults(disk, hook), testConfig(clustered(first)))
+		died := launch(t, vfs.WithFaults(disk, hook), servertest.Config(clustered(first)))
 		if err := died.wait(t); err == nil {
 			t.Fatalf("step %d: it did not die", step)
 		}
 		after := disk.KillProcess()
-		_, err := after.Stat(filepath.Join(dataDir, "node.json"))
+		_, err := after.Stat(filepath.Join(servertest.DataDir, "node.json"))
 		if err != nil {
 			continue // without an identity the next start joins anew
 		}
-		peers, err := cluster.LoadPeers(after, dataDir)
+		peers, err := cluster.LoadPeers(after, servertest.DataDir)
 		if err != nil || peers == nil || peers.Cluster != first.disk.DataDir.Node().ClusterID {
 			t.Errorf("step %d: an identity without peers: %v, %v", step, peers, err)
 		}
@@ -301,12 +301,12 @@ func TestJoinerIsKnownByItsDirectory(t *testing.T) {
 func TestFsyncOfAMemberStaysAlways(t *testing.T) {
 	c := dial(t, start(t, newDisk(), clustered(nil)))
 	for _, value := range []string{"everysec", "no"} {
-		reply := fmt.Sprint(c.do(t, "CONFIG SET appendfsync "+value))
+		reply := fmt.Sprint(c.Do(t, "CONFIG SET appendfsync "+value))
 		if !strings.Contains(reply, "'appendfsync') - must be \"always\" in a cluster") {
 			t.Errorf("CONFIG SET appendfsync %s: %s", value, reply)
 		}
 	}
-	if v := fmt.Sprint(c.must(t, "CONFIG GET appendfsync")); !strings.Contains(v, "always") {
+	if v := fmt.Sprint(c.Must(t, "CONFIG GET appendfsync")); !strings.Contains(v, "always") {
 		t.Errorf("appendfsync is %s", v)
 	}
 }
@@ -317,12 +317,12 @@ func TestNoOrderEndsAMajority(t *testing.T) {
 	t.Parallel()
 	nodes, disks := threeNodes(t)
 	c, second := dial(t, nodes[0]), nodes[1].id()
-	c.must(t, "MILLRACE UPGRADE")
+	c.Must(t, "MILLRACE UPGRADE")
 	nodes[2].stop(t)
-	waittest.Until(t, "the first node has noticed the closed link", func() bool { return strings.Contains(fmt.Sprint(c.must(t, "MILLRACE NODES")), "down") })
+	waittest.Until(t, "the first node has noticed the closed link", func() bool { return strings.Contains(fmt.Sprint(c.Must(t, "MILLRACE NODES")), "down") })
 	before := nodes[0].membership.Cluster.Meta.State().Version()
 	for _, order := range []string{"REMOVE " + nodes[0].id(), "REMOVE " + second, "TRANSFER " + nodes[2].id()} {
-		if reply := fmt.Sprint(c.do(t, "MILLRACE "+order)); !strings.Contains(reply, "is down") {
+		if reply := fmt.Sprint(c.Do(t, "MILLRACE "+order)); !strings.Contains(reply, "is down") {
 			t.Errorf("%s: %s", order, reply)
 		}
 	}
@@ -333,13 +333,13 @@ func TestNoOrderEndsAMajority(t *testing.T) {
 		t.Fatal(err)
 	}
 	waittest.Until(t, "the second node serves no clients", func() bool { return !dials(nodes[1].addr) })
-	c.must(t, "SET k v")
-	c.must(t, "MILLRACE KEEP "+second)
+	c.Must(t, "SET k v")
+	c.Must(t, "MILLRACE KEEP "+second)
 	if err := nodes[1].wait(t); !errors.Is(err, errKept) {
 		t.Fatalf("ended with %v", err)
 	}
-	dial(t, start(t, disks[1], clustered(nodes[0]))).must(t, "SET k w")
-	c.must(t, "MILLRACE REMOVE "+nodes[2].id()) // that is down
+	dial(t, start(t, disks[1], clustered(nodes[0]))).Must(t, "SET k w")
+	c.Must(t, "MILLRACE REMOVE "+nodes[2].id()) // that is down
 }
 
 func (p *process) id() string { return meta.FormatID(p.start.origin.Node) }
@@ -361,12 +361,12 @@ func TestCopiedDirectoryStaysRejected(t *testing.T) {
 	nodes, disks := threeNodes(t)
 	copied := disks[2].KillProcess()
 	again := clustered(nodes[0])
-	if err := launch(t, copied, testConfig(again)).wait(t); !errors.Is(err, cluster.ErrCopied) || EndingOf(err) != Refused {
+	if err := launch(t, copied, servertest.Config(again)).wait(t); !errors.Is(err, cluster.ErrCopied) || EndingOf(err) != Refused {
 		t.Fatalf("ended with %v", err)
 	}
 	nodes[2].stop(t)
 	copied = copied.CrashKeepNothing()
-	err := launch(t, copied, testConfig(again)).wait(t)
+	err := launch(t, copied, servertest.Config(again)).wait(t)
 	if !errors.Is(err, storage.ErrRejected) || EndingOf(err) != Refused || !strings.Contains(err.Error(), "is a copy; never start a node from this data directory again") {
 		t.Errorf("ended with %v", err)
 	}
@@ -377,22 +377,20 @@ func TestCopiedDirectoryStaysRejected(t *testing.T) {
 // upgradedFrom starts a cluster of one node on the directory of a version with an older feature level.
 func upgradedFrom(t *testing.T, level uint32, settings ...func(*config.Config)) *process {
 	disk := newDisk()
-	must.OK(t, live(t, disk, commandstest.TableAt(level), func(c *client) { c.must(t, "XADD a * f v") }))
-	marker, err := disk.OpenFile(filepath.Join(testConfig().Dir, "rules-0.2.0"), os.O_RDWR|os.O_CREATE, 0o600)
-	must.OK(t, err)
-	must.OK(t, marker.Close())
-	return start(t, disk, append(settings, clustered(nil), inPartitions(3))...)
+	must.OK(t, live(t, disk, commandstest.TableAt(level), func(c *servertest.Client) { c.Must(t, "XADD a * f v") }))
+	servertest.MarkFrom020(t, disk)
+	return start(t, disk, append(settings, clustered(nil), servertest.InPartitions(3))...)
 }
 
 func TestJoiningNodeAdoptsTheScriptRulesOfTheCluster(t *testing.T) {
 	t.Parallel()
 	first := upgradedFrom(t, 2)
 	for _, p := range []*process{first, start(t, newDisk(), clustered(first))} {
-		dial(t, p).expectLines(t, "EVAL redis.call('set','z',redis.pcall('zunion',1,'{z}1','aggregate','count').err) 1 z; GET z => ERR syntax")
+		dial(t, p).ExpectLines(t, "EVAL redis.call('set','z',redis.pcall('zunion',1,'{z}1','aggregate','count').err) 1 z; GET z => ERR syntax")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	older, err := OpenOn(ctx, Outside{FS: newDisk(), Table: commandstest.TableAt(4)}, testConfig(clustered(first)), discard)
+	older, err := OpenOn(ctx, Outside{FS: newDisk(), Table: commandstest.TableAt(4)}, servertest.Config(clustered(first)), discard)
 	must.OK(t, err)
 	err = errors.Join(older.Run(ctx, func(string) { cancel() }), older.Close())
 	wantMentions(t, "the join of version 0.4.0", err, "could diverge", "start a newer version")
@@ -407,14 +405,14 @@ func TestDestructiveCommandsCheckLevelAndRightsFirst(t *testing.T) {
 	c, id := dial(t, p), p.disk.DataDir.Node().ID
 	lines := []string{"MILLRACE MERGE 1", "MILLRACE PLACE 1 " + id, "FUNCTION LOAD x", "FUNCTION RESTORE x", "FUNCTION DELETE x", "ACL LOAD"}
 	for _, line := range lines {
-		err, _ := c.do(t, line).(errReply)
+		err, _ := c.Do(t, line).(resptest.Error)
 		wantMentions(t, line, err, "millrace cluster upgrade")
 	}
-	c.expectLines(t, "MILLRACE UPGRADE; ACL SETUSER ann on nopass ~a +@read +del; AUTH ann x => OK")
+	c.ExpectLines(t, "MILLRACE UPGRADE; ACL SETUSER ann on nopass ~a +@read +del; AUTH ann x => OK")
 	for _, line := range append(lines, "MILLRACE REMOVE "+id, "CONFIG SET replicas 1", "FLUSHALL", "FLUSHDB", "SWAPDB 0 1", "DEL a b") {
-		c.expectLines(t, line+" => NOPERM")
+		c.ExpectLines(t, line+" => NOPERM")
 	}
-	dial(t, p).expectLines(t, "XLEN a => 1\nACL USERS => [ann default]")
+	dial(t, p).ExpectLines(t, "XLEN a => 1\nACL USERS => [ann default]")
 	if p.membership.Cluster.Meta.State().Arranged() {
 		t.Error("the partitions have changed")
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/clients/pubsub"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // listener is a subscriber without a connection, so it can subscribe before the node serves
@@ -45,13 +46,13 @@ func TestReplayPublishesNothing(t *testing.T) {
 	for _, command := range []string{
 		"XADD s * f v", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c STREAMS s >", "SET k v", "DEL k", "SET short v PX 1", "MULTI", "SET m v", "EXEC",
 	} {
-		c.must(t, command)
+		c.Must(t, command)
 	}
-	waittest.Until(t, "short is gone", func() bool { return c.must(t, "EXISTS short") == int64(0) })
-	c.must(t, "SET late v PX 2000")
+	waittest.Until(t, "short is gone", func() bool { return c.Must(t, "EXISTS short") == int64(0) })
+	c.Must(t, "SET late v PX 2000")
 	image := disk.KillProcess()
 
-	n, err := OpenFS(image, testConfig(notify("AnKEm")), discard)
+	n, err := OpenFS(image, servertest.Config(notify("AnKEm")), discard)
 	if err != nil {
 		t.Fatal(err)
 	}

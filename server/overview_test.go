@@ -3,10 +3,12 @@ package server
 import (
 	"runtime"
 	"testing"
+
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 func TestNodeOnItsOwnLeadsAll(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(2))
+	p := start(t, newDisk(), servertest.InPartitions(2))
 	if r := p.collector.Report(); len(r.Leaders) != 2 || r.Leaders[1].Node != r.Nodes[0].ID {
 		t.Errorf("leaders %+v of %+v", r.Leaders, r.Nodes)
 	}
@@ -22,17 +24,17 @@ func TestQuestionsToAHeldUpState(t *testing.T) {
 			go p.partitions.All()[0].WithWriteLock(func() { held <- true; <-release })
 			<-held
 			asking := dial(t, p)
-			if err := asking.send(question); err != nil {
+			if err := asking.SendLines(question); err != nil {
 				t.Fatal(err)
 			}
 			for range 4 * runtime.GOMAXPROCS(0) {
 				other := dial(t, p)
 				for range 10 {
-					other.must(t, "PING")
+					other.Must(t, "PING")
 				}
 			}
 			close(release)
-			if _, err := asking.receive(); err != nil {
+			if _, err := asking.Next(); err != nil {
 				t.Error(err)
 			}
 		})

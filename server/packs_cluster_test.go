@@ -18,11 +18,13 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -33,8 +35,8 @@ type trio struct {
 	mem   *vfs.Mem
 	nodes [3]*process
 	addrs [3]string
-	logs  [3]*heard // of the present processes
-	size  string    // stream-memory
+	logs  [3]*servertest.Log // of the present processes
+	size  string             // stream-memory
 	// failing is the directory whose packs can't be written.
 	failing atomic.Pointer[string]
 	network *meshtest.Network // nil for TCP
@@ -60,9 +62,9 @@ func newTrioOn(t *testing.T, size string, network *meshtest.Network) *trio {
 // packedTrio is a trio with the entries 1-1 to 2000-1 of s in packs, which both snapshots of each node name.
 func packedTrio(t *testing.T) *trio {
 	c := newTrio(t, "1gb")
-	addEntries(t, c.dial(0), "s", 1, 2000)
-	c.dial(0).must(t, "XGROUP CREATE s g 0")
-	c.dial(1).must(t, "DEBUG PACK")
+	servertest.AddEntries(t, c.dial(0), "s", 1, 2000)
+	c.dial(0).Must(t, "XGROUP CREATE s g 0")
+	c.dial(1).Must(t, "DEBUG PACK")
 	c.saveTwice(0, 1, 2)
 	return c
 }
@@ -82,13 +84,13 @@ func (tr *trio) launch(i int) {
 		}
 		return nil
 	})
-	settings := testConfig(streamMemory(tr.size), clustered(nil), func(to *config.Config) {
+	settings := servertest.Config(servertest.StreamMemory(tr.size), clustered(nil), func(to *config.Config) {
 		to.Dir, to.ClusterAddr = tr.dir(i), tr.addrs[i]
 		if i > 0 {
 			to.Join = tr.addrs[0]
 		}
 	})
-	tr.logs[i] = new(heard)
+	tr.logs[i] = new(servertest.Log)
 	o := Outside{FS: fs}
 	if tr.network != nil {
 		o.Listen, o.Dial = tr.network.Listen, tr.network.Dial(tr.addrs[i])
@@ -102,21 +104,21 @@ func (tr *trio) stop(i int) {
 	must.OK(tr.t, tr.nodes[i].stop(tr.t))
 }
 
-func (tr *trio) dial(i int) *client {
+func (tr *trio) dial(i int) *servertest.Client {
 	if tr.network == nil {
 		return dial(tr.t, tr.nodes[i])
 	}
 	conn, err := tr.network.Dial("client:1")(tr.t.Context(), tr.nodes[i].addr)
 	must.OK(tr.t, err)
 	tr.t.Cleanup(func() { conn.Close() })
-	return newClient(conn)
+	return servertest.NewClient(conn)
 }
 
 // saveTwice has nodes drop their logs.
 func (tr *trio) saveTwice(nodes ...int) {
 	for _, i := range append(nodes, nodes...) {
 		for _, key := range []string{"a", "b"} { // one in each partition
-			tr.dial(i).must(tr.t, "INCR "+key)
+			tr.dial(i).Must(tr.t, "INCR "+key)
 		}
 		if _, err := tr.nodes[i].membership.Cluster.Meta.Snapshot(); err != nil {
 			tr.t.Fatal(err)
@@ -148,30 +150,30 @@ func (tr *trio) wantAlone(i, from, to int) {
 	p := tr.nodes[i]
 	waittest.Until(tr.t, "the node is whole", func() bool { f := p.packs(); return f.Damaged == 0 && f.Missing == 0 && f.Unwritten == 0 })
 	before := p.packs().Fetched
-	wantEntries(tr.t, tr.dial(i).must(tr.t, "XRANGE s - +"), from, to)
+	wantEntries(tr.t, tr.dial(i).Must(tr.t, "XRANGE s - +"), from, to)
 	if faults := p.disk.Packs.Verify(func(packs.File) bool { return true }); len(faults) > 0 || p.packs().Fetched != before {
 		tr.t.Errorf("%v; %+v", faults, p.packs())
 	}
 }
 
 func TestAllReplicasRejectATransactionThatReadsTooMuch(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		c := newTrioOn(t, "1gb", meshtest.New())
 		client := c.dial(1)
-		addEntries(t, client, "s", 1, 2000)
-		client.must(t, "DEBUG PACK ALL")
-		client.must(t, "MULTI")
+		servertest.AddEntries(t, client, "s", 1, 2000)
+		client.Must(t, "DEBUG PACK ALL")
+		client.Must(t, "MULTI")
 		for range 600 {
-			client.must(t, "XRANGE s - +")
+			client.Must(t, "XRANGE s - +")
 		}
-		client.must(t, "DEL s")
-		if reply, _ := client.do(t, "EXEC").(errReply); !strings.HasPrefix(string(reply), "EXECABORT") {
+		client.Must(t, "DEL s")
+		if reply, _ := client.Do(t, "EXEC").(resptest.Error); !strings.HasPrefix(string(reply), "EXECABORT") {
 			t.Errorf("EXEC: %q", reply)
 		}
 		c.stop(1)
 		c.start(1)
 		for i := range c.nodes {
-			if n := c.dial(i).must(t, "XLEN s"); n != int64(2000) {
+			if n := c.dial(i).Must(t, "XLEN s"); n != int64(2000) {
 				t.Errorf("node %d has %v entries", i, n)
 			}
 		}
@@ -185,10 +187,10 @@ func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
 	had := c.nodes[2].packs().Files
 	c.stop(2)
 	for range 40 { // more log entries than a leader has in memory
-		c.dial(0).must(t, "SET {s}filler "+strings.Repeat("x", 256<<10))
+		c.dial(0).Must(t, "SET {s}filler "+strings.Repeat("x", 256<<10))
 	}
-	addEntries(t, c.dial(0), "s", 2001, 3000)
-	c.dial(0).must(t, "DEBUG PACK")
+	servertest.AddEntries(t, c.dial(0), "s", 2001, 3000)
+	c.dial(0).Must(t, "DEBUG PACK")
 	c.saveTwice(0, 1)
 	c.start(2)
 	if f := c.nodes[2].packs(); f.Fetched < uint64(had/3) || f.Fetched > uint64(had*2/3) || f.Repaired > 0 || f.Damaged > 0 {
@@ -200,36 +202,36 @@ func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
 func TestLeadersPackAndAllNodesStayWithinTheirMemory(t *testing.T) {
 	t.Parallel()
 	c := newTrio(t, "1mb")
-	addEntries(t, c.dial(1), "s", 1, 3000)
-	addEntries(t, c.dial(2), "a", 1, 1500)
-	addEntries(t, c.dial(2), "b", 1, 1500)
+	servertest.AddEntries(t, c.dial(1), "s", 1, 3000)
+	servertest.AddEntries(t, c.dial(2), "a", 1, 1500)
+	servertest.AddEntries(t, c.dial(2), "b", 1, 1500)
 	for i, p := range c.nodes {
 		waittest.Until(t, "the entries have left the memory", func() bool { return p.partitions.Dataset() < 1400<<10 })
 		c.wantAlone(i, 1, 3000)
 	}
-	c.dial(1).must(t, "CONFIG SET stream-memory all")
+	c.dial(1).Must(t, "CONFIG SET stream-memory all")
 	for _, p := range c.nodes {
 		waittest.Until(t, "the packs are gone", func() bool { return p.packs().Count == 0 })
 	}
-	wantEntries(t, c.dial(2).must(t, "XRANGE s - +"), 1, 3000)
+	wantEntries(t, c.dial(2).Must(t, "XRANGE s - +"), 1, 3000)
 }
 
 func TestNodeWithPacksFoundsACluster(t *testing.T) {
 	t.Parallel()
-	first := start(t, packed(t), byHand, clustered(nil), func(c *config.Config) { c.Partitions = 1 })
+	first := start(t, packed(t), servertest.ByHand, clustered(nil), func(c *config.Config) { c.Partitions = 1 })
 	var huge strings.Builder // its pack travels in several pieces
 	for i := range 1500 {
-		huge.WriteString(valueOf(i))
+		huge.WriteString(servertest.ValueOf(i))
 	}
 	c := dial(t, first)
-	c.must(t, "XADD big 1-1 f "+huge.String())
-	c.must(t, "XADD big 2-1 f v")
-	c.must(t, "DEBUG PACK")
+	c.Must(t, "XADD big 1-1 f "+huge.String())
+	c.Must(t, "XADD big 2-1 f v")
+	c.Must(t, "DEBUG PACK")
 	must.OK(t, first.Snapshot())
-	digest := c.must(t, "DEBUG DIGEST")
-	second := start(t, newDisk(), byHand, clustered(first))
+	digest := c.Must(t, "DEBUG DIGEST")
+	second := start(t, newDisk(), servertest.ByHand, clustered(first))
 	fetched := second.packs().Fetched
-	if got := dial(t, second).must(t, "DEBUG DIGEST"); got != digest || second.packs().Fetched != fetched || fetched < 2<<20 {
+	if got := dial(t, second).Must(t, "DEBUG DIGEST"); got != digest || second.packs().Fetched != fetched || fetched < 2<<20 {
 		t.Errorf("digest %v, want %v; %+v", got, digest, second.packs())
 	}
 }
@@ -245,7 +247,7 @@ func TestDamageOnAMinorityIsRepaired(t *testing.T) {
 		{"flipped bits, met by a script", func() {
 			damage(t, c.mem, c.files(2)[0], inFirstBlock)
 			damage(t, c.mem, c.files(2)[0], 900_000)
-			if got := c.dial(0).mustWords(t, "EVAL", "redis.call('xdel', KEYS[1], '9-9') return #redis.call('xrange', KEYS[1], '1', '3')", "1", "s"); got != int64(3) {
+			if got := c.dial(0).DoWords(t, "EVAL", "redis.call('xdel', KEYS[1], '9-9') return #redis.call('xrange', KEYS[1], '1', '3')", "1", "s"); got != int64(3) {
 				t.Errorf("the script returns %v", got)
 			}
 		}},
@@ -281,11 +283,11 @@ func TestReplicaThatCannotRunItsLogGetsASnapshot(t *testing.T) {
 	t.Parallel()
 	c := packedTrio(t)
 	for _, line := range []string{"XDEL s 1-1", "SET s2 v", "XDEL s 2-1", "XDEL s 3-1"} {
-		c.dial(2).must(t, line)
+		c.dial(2).Must(t, line)
 	}
 	c.stop(2)
 	c.removeFiles(2)
-	c.dial(0).must(t, "XTRIM s MINID 1001")
+	c.dial(0).Must(t, "XTRIM s MINID 1001")
 	c.saveTwice(0, 1)
 	c.saveTwice(0, 1)
 	c.start(2)
@@ -301,13 +303,13 @@ func TestDamageOnAllNodesIsAnErrorUntilOneHasThePack(t *testing.T) {
 		damage(t, c.mem, c.files(i)[0], inFirstBlock)
 	}
 	for i := range c.nodes {
-		err, _ := c.dial(i).do(t, "XRANGE s - + COUNT 1").(errReply)
+		err, _ := c.dial(i).Do(t, "XRANGE s - + COUNT 1").(resptest.Error)
 		wantMentions(t, "a read", err, c.files(i)[0], "offset", "no reachable node has a copy")
-		wantEntries(t, c.dial(i).must(t, "XRANGE s 1000 1010"), 1000, 1010)
+		wantEntries(t, c.dial(i).Must(t, "XRANGE s 1000 1010"), 1000, 1010)
 	}
 	damage(t, c.mem, first, inFirstBlock) // as it was
 	for i := range c.nodes {
-		c.dial(i).must(t, "XRANGE s - + COUNT 1")
+		c.dial(i).Must(t, "XRANGE s - + COUNT 1")
 		c.wantAlone(i, 1, 2000)
 	}
 }
@@ -319,7 +321,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	for i := range c.nodes {
 		damage(t, c.mem, c.files(i)[0], inFirstBlock)
 	}
-	_ = c.dial(0).sendWords("EVAL", "return redis.call('set', KEYS[2], #redis.call('xrange', KEYS[1], '1', '3'))", "2", "s", "{s}n")
+	_ = c.dial(0).SendWords("EVAL", "return redis.call('set', KEYS[2], #redis.call('xrange', KEYS[1], '1', '3'))", "2", "s", "{s}n")
 	if err := c.nodes[0].wait(t); !errors.Is(err, replication.ErrStartAgain) {
 		t.Fatalf("the node of the script's client: %v", err)
 	}
@@ -329,7 +331,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	c.launch(1)
 	c.launch(2)
 	waittest.Until(t, "a halted node has led", func() bool {
-		logs := c.logs[1].end() + c.logs[2].end()
+		logs := c.logs[1].End() + c.logs[2].End()
 		return strings.Contains(logs, `"became partition leader" partition=0`) && strings.Count(logs, "cannot apply its log") >= 2
 	})
 	for _, p := range c.nodes[1:] {
@@ -343,7 +345,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	c.launch(0)
 	c.restartUntilAllServe()
 	for i := range c.nodes {
-		if got := c.dial(i).must(t, "GET {s}n"); got != "3" {
+		if got := c.dial(i).Must(t, "GET {s}n"); got != "3" {
 			t.Errorf("node %d has %v of the script", i, got)
 		}
 		c.wantAlone(i, 1, 2000)
@@ -377,7 +379,7 @@ func TestReplicaThatCrashedBeforeItsHaltVotesToSkip(t *testing.T) {
 		damage(t, c.mem, c.files(i)[0], inFirstBlock)
 	}
 	c.stop(1) // so that nothing is skipped yet
-	_ = c.dial(0).sendWords("EVAL", "redis.call('set', KEYS[2], 1) return redis.call('xrange', KEYS[1], '1', '3')", "2", "s", "{s}n")
+	_ = c.dial(0).SendWords("EVAL", "redis.call('set', KEYS[2], 1) return redis.call('xrange', KEYS[1], '1', '3')", "2", "s", "{s}n")
 	if err := c.nodes[0].wait(t); !errors.Is(err, replication.ErrStartAgain) {
 		t.Fatalf("the node of the script's client: %v", err)
 	}
@@ -388,7 +390,7 @@ func TestReplicaThatCrashedBeforeItsHaltVotesToSkip(t *testing.T) {
 	}
 	c.restartUntilAllServe()
 	for i := range c.nodes {
-		if got := c.dial(i).must(t, "GET {s}n"); got != nil {
+		if got := c.dial(i).Must(t, "GET {s}n"); got != nil {
 			t.Errorf("node %d has %v of the script", i, got)
 		}
 	}
@@ -405,7 +407,7 @@ func TestRecoveryTakesEachPackFromADirectoryThatHasIt(t *testing.T) {
 	if made := recovered(t, c.mem, c.dir(0), c.dir(1), c.dir(2)); len(made.Lost) > 0 {
 		t.Error(made)
 	}
-	wantEntries(t, dial(t, start(t, c.mem, byHand, func(c *config.Config) { c.Dir = newDir })).must(t, "XRANGE s - +"), 1, 2000)
+	wantEntries(t, dial(t, start(t, c.mem, servertest.ByHand, func(c *config.Config) { c.Dir = newDir })).Must(t, "XRANGE s - +"), 1, 2000)
 }
 
 func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
@@ -415,15 +417,15 @@ func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
 	c.failing.Store(new(c.dir(2)))
 	const entries = 24_000
 	for from := 1; from < entries; from += 1000 {
-		addEntries(t, c.dial(0), "s", from, from+999)
+		servertest.AddEntries(t, c.dial(0), "s", from, from+999)
 	}
 	packs := c.nodes[2].disk.Packs
 	waittest.Until(t, "the node is stuck", func() bool { return packs.WriteError() != nil })
-	err, _ := c.dial(2).do(t, "XADD s * f v").(errReply)
+	err, _ := c.dial(2).Do(t, "XADD s * f v").(resptest.Error)
 	wantMentions(t, "a change", err, "MISCONF", "cold entries", "no space")
 	c.failing.Store(nil)
 	must.OK(t, packs.Flush())
-	waittest.Until(t, "it has caught up", func() bool { return c.dial(2).do(t, "XLEN s") == int64(entries) })
+	waittest.Until(t, "it has caught up", func() bool { return c.dial(2).Do(t, "XLEN s") == int64(entries) })
 	c.wantAlone(2, 1, entries)
 }
 
@@ -435,36 +437,26 @@ func TestNoPacksBeforeTheLevelAllowsThem(t *testing.T) {
 	for name, change := range map[string]func(*config.Config){"alone": func(*config.Config) {}, "in a cluster": clustered(nil)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			mem, log := newDisk(), new(heard)
+			mem, log := newDisk(), new(servertest.Log)
 			life := func(table *commands.Table, streamMemory string) *process {
-				c := testConfig(change, func(c *config.Config) { c.StreamMemory = streamMemory })
+				c := servertest.Config(change, func(c *config.Config) { c.StreamMemory = streamMemory })
 				return run(t, func() (*Node, error) {
 					return OpenOn(t.Context(), Outside{FS: mem, Table: table}, c, slog.New(slog.NewTextHandler(log, nil)))
 				}).awaitReady(t)
 			}
 			p := life(older, "all")
-			addEntries(t, dial(t, p), "s", 1, 3000)
+			servertest.AddEntries(t, dial(t, p), "s", 1, 3000)
 			must.OK(t, p.stop(t))
 			p = life(control.NewTable(), "auto")
-			dial(t, p).must(t, "CONFIG SET maxmemory 16mb") // auto comes to 1 MiB
+			dial(t, p).Must(t, "CONFIG SET maxmemory 16mb") // auto comes to 1 MiB
 			waittest.Until(t, "the log says why", func() bool {
-				return regexp.MustCompile("pack-level-too-low.*millrace cluster upgrade").MatchString(log.end())
+				return regexp.MustCompile("pack-level-too-low.*millrace cluster upgrade").MatchString(log.End())
 			})
 			if lowest, _ := p.partitions.Levels(); lowest != older.Level() || p.packs().Count > 0 {
 				t.Fatalf("level %d, %+v", lowest, p.packs())
 			}
-			dial(t, p).must(t, "MILLRACE UPGRADE")
+			dial(t, p).Must(t, "MILLRACE UPGRADE")
 			waittest.Until(t, "there are packs", func() bool { return p.packs().Count > 0 })
 		})
 	}
-}
-
-func (cl *client) mustWords(t *testing.T, words ...string) any {
-	t.Helper()
-	err := cl.sendWords(words...)
-	v, failed := cl.receive()
-	if err != nil || failed != nil {
-		t.Fatal(err, failed)
-	}
-	return v
 }

@@ -2,11 +2,9 @@ package server
 
 import (
 	"bytes"
-	"encoding/hex"
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,47 +15,19 @@ import (
 
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-const firstPacks = dataDir + "/packs/000001.packs"
-
-func streamMemory(size string) func(*config.Config) {
-	return func(c *config.Config) { c.StreamMemory, c.EnableDebugCommand = size, config.DebugYes }
-}
-
-// byHand has only DEBUG PACK make packs.
-var byHand = streamMemory("1gb")
+const firstPacks = servertest.DataDir + "/packs/000001.packs"
 
 func (p *process) packs() stats.Packs { return p.collector.Stats(stats.OfPacks).Packs }
-
-// addEntries adds the entries from-1 to to-1, of 1 KB that can't be compressed much.
-func addEntries(t *testing.T, c *client, key string, from, to int) {
-	t.Helper()
-	for ; from <= to; from += 200 {
-		var batch []string
-		for i := from; i <= min(from+199, to); i++ {
-			batch = append(batch, fmt.Sprintf("XADD %s %d-1 f %s", key, i, valueOf(i)))
-		}
-		must.OK(t, c.send(batch...))
-		for range batch {
-			if v, err := c.receive(); err != nil || !strings.HasSuffix(fmt.Sprint(v), "-1") {
-				t.Fatal(v, err)
-			}
-		}
-	}
-}
-
-func valueOf(i int) string {
-	b := make([]byte, 500)
-	_, _ = rand.NewChaCha8([32]byte{byte(i), byte(i >> 8)}).Read(b)
-	return hex.EncodeToString(b)
-}
 
 // wantEntries checks that a reply has the entries from-1 to to-1.
 func wantEntries(t *testing.T, reply any, from, to int) {
@@ -67,21 +37,17 @@ func wantEntries(t *testing.T, reply any, from, to int) {
 		t.Fatalf("%d entries, want %d to %d: %.200v", len(list), from, to, fmt.Sprint(reply))
 	}
 	for i, e := range list {
-		if want := fmt.Sprintf("[%d-1 [f %s]]", from+i, valueOf(from+i)); fmt.Sprint(e) != want {
+		if want := fmt.Sprintf("[%d-1 [f %s]]", from+i, servertest.ValueOf(from+i)); fmt.Sprint(e) != want {
 			t.Fatalf("%.40s, want %.40s", fmt.Sprint(e), want)
 		}
 	}
 }
 
-// packed returns the disk of a node that has stopped with the entries 1-1 to 2000-1 of s in packs, which both snapshots name.
+// packed returns the disk of a node that has stopped after servertest.Pack.
 func packed(t *testing.T) *vfs.Mem {
 	mem := newDisk()
-	p := start(t, mem, byHand)
-	c := dial(t, p)
-	addEntries(t, c, "s", 1, 2000)
-	for _, line := range []string{"XGROUP CREATE s g 0", "DEBUG PACK", "DEBUG RELOAD", "SET k v", "DEBUG RELOAD"} {
-		c.must(t, line)
-	}
+	p := start(t, mem, servertest.ByHand)
+	servertest.Pack(t, dial(t, p))
 	must.OK(t, p.stop(t))
 	return mem
 }
@@ -90,19 +56,19 @@ func TestOldEntriesGoToDiskAndComeBack(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; TestLeadersPackAndAllNodesStayWithinTheirMemory runs the same goroutines")
 	t.Parallel()
 	mem := newDisk()
-	p := start(t, mem, streamMemory("1mb"), func(c *config.Config) { c.Partitions = 2 })
+	p := start(t, mem, servertest.StreamMemory("1mb"), func(c *config.Config) { c.Partitions = 2 })
 	c := dial(t, p)
-	addEntries(t, c, "s", 1, 4000)
-	addEntries(t, c, "b", 1, 1500)
+	servertest.AddEntries(t, c, "s", 1, 4000)
+	servertest.AddEntries(t, c, "b", 1, 1500)
 	waittest.Until(t, "the entries have left the memory", func() bool { return p.partitions.Dataset() < 1400<<10 && p.packs().Unwritten == 0 })
-	wantEntries(t, c.must(t, "XRANGE s - +"), 1, 4000)
-	digest := c.must(t, "DEBUG DIGEST")
-	c.must(t, "DEBUG RELOAD")
+	wantEntries(t, c.Must(t, "XRANGE s - +"), 1, 4000)
+	digest := c.Must(t, "DEBUG DIGEST")
+	c.Must(t, "DEBUG RELOAD")
 	must.OK(t, p.stop(t))
 
-	p = start(t, mem, streamMemory("all"))
+	p = start(t, mem, servertest.StreamMemory("all"))
 	waittest.Until(t, "the packs are gone", func() bool { return p.packs().Files == 0 })
-	if got := dial(t, p).must(t, "DEBUG DIGEST"); got != digest || p.packs().Count != 0 {
+	if got := dial(t, p).Must(t, "DEBUG DIGEST"); got != digest || p.packs().Count != 0 {
 		t.Errorf("digest %v, want %v; %+v", got, digest, p.packs())
 	}
 }
@@ -117,32 +83,32 @@ func TestConsumersFromTheBeginningHoldNobodyUp(t *testing.T) {
 			<-*until
 		}
 		return nil
-	}), byHand)
+	}), servertest.ByHand)
 	other, reader, consumer, script := dial(t, p), dial(t, p), dial(t, p), dial(t, p)
-	other.must(t, "DEBUG PACK") // the node has looked at its streams then
+	other.Must(t, "DEBUG PACK") // the node has looked at its streams then
 	until := make(chan struct{})
 	release := sync.OnceFunc(func() { close(until) })
 	defer release()
 	hangs.Store(&until)
-	_ = reader.send("XRANGE s 1900 1900")
+	_ = reader.SendLines("XRANGE s 1900 1900")
 	waittest.Until(t, "the read hangs", func() bool { return hung.Load() >= 1 })
-	_ = consumer.send("XADD t 1-1 f v", "XREADGROUP GROUP g c COUNT 300 STREAMS s >", "XPENDING s g")
+	_ = consumer.SendLines("XADD t 1-1 f v", "XREADGROUP GROUP g c COUNT 300 STREAMS s >", "XPENDING s g")
 	waittest.Until(t, "the first two packs of the group hang", func() bool { return hung.Load() >= 3 })
-	other.must(t, "XADD s * f v")
-	if pending := other.must(t, "XPENDING s g").([]any)[0]; pending != int64(0) {
+	other.Must(t, "XADD s * f v")
+	if pending := other.Must(t, "XPENDING s g").([]any)[0]; pending != int64(0) {
 		t.Errorf("%v are pending", pending)
 	}
 	// Nothing can be foreseen of a script. It holds up its partition, but no event loop.
-	_ = script.sendWords("EVAL", "redis.call('set', 'k', 1) return #redis.call('xrange', 's', '1501', '1502')", "0")
+	_ = script.SendWords("EVAL", "redis.call('set', 'k', 1) return #redis.call('xrange', 's', '1501', '1502')", "0")
 	waittest.Until(t, "the script has begun", func() bool {
 		for range 20 {
-			dial(t, p).must(t, "PING")
+			dial(t, p).Must(t, "PING")
 		}
 		return hung.Load() >= 4
 	})
 	release()
-	answer := func(c *client) any {
-		v, err := c.receive()
+	answer := func(c *servertest.Client) any {
+		v, err := c.Next()
 		must.OK(t, err)
 		return v
 	}
@@ -161,15 +127,15 @@ func TestConsumersFromTheBeginningHoldNobodyUp(t *testing.T) {
 
 func TestNothingOvertakesATransactionThatWaitsForItsPacks(t *testing.T) {
 	t.Parallel()
-	c := dial(t, start(t, packed(t), byHand))
-	c.must(t, "DEBUG PACK")
-	_ = c.send("MULTI", "XDEL s 5-1", "SET k first", "EXEC", "SET k second")
+	c := dial(t, start(t, packed(t), servertest.ByHand))
+	c.Must(t, "DEBUG PACK")
+	_ = c.SendLines("MULTI", "XDEL s 5-1", "SET k first", "EXEC", "SET k second")
 	for range 5 {
-		if _, err := c.receive(); err != nil {
+		if _, err := c.Next(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got := c.must(t, "GET k"); got != "second" || c.must(t, "XLEN s") != int64(1999) {
+	if got := c.Must(t, "GET k"); got != "second" || c.Must(t, "XLEN s") != int64(1999) {
 		t.Errorf("k is %v", got)
 	}
 }
@@ -181,33 +147,33 @@ func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
 	damage(t, mem, firstPacks, inFirstBlock)
-	p := start(t, mem, byHand)
+	p := start(t, mem, servertest.ByHand)
 	c := dial(t, p)
-	c.must(t, "DEBUG PACK")
+	c.Must(t, "DEBUG PACK")
 	for _, line := range []string{"XRANGE s - + COUNT 1", "XREADGROUP GROUP g c COUNT 1 STREAMS s >", "DEBUG DIGEST"} {
-		err, _ := c.do(t, line).(errReply)
+		err, _ := c.Do(t, line).(resptest.Error)
 		wantMentions(t, line, err, "ERR", firstPacks, "offset")
 	}
-	wantEntries(t, c.must(t, "XRANGE s 1000 1010"), 1000, 1010)
-	if c.must(t, "XDEL s 2-1") != int64(1) || c.must(t, "XPENDING s g").([]any)[0] != int64(0) || p.packs().Damaged != 1 {
+	wantEntries(t, c.Must(t, "XRANGE s 1000 1010"), 1000, 1010)
+	if c.Must(t, "XDEL s 2-1") != int64(1) || c.Must(t, "XPENDING s g").([]any)[0] != int64(0) || p.packs().Damaged != 1 {
 		t.Errorf("%+v", p.packs())
 	}
 	wantLost(t, c, readsFirstEntry)
 	must.OK(t, p.stop(t))
 
-	made, err := recoverOn(t, mem, "/new", dataDir)
+	made, err := recoverOn(t, mem, "/new", servertest.DataDir)
 	if err != nil || len(made.Lost) != 1 || made.Lost[0].Entries > 20 || !strings.Contains(made.String(), `entries from 1-1 to`) {
 		t.Fatal(made, err)
 	}
-	c = dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = "/new" }))
-	wantEntries(t, c.must(t, "XRANGE s - +"), int(made.Lost[0].Last.Ms)+1, 2000)
+	c = dial(t, start(t, mem, servertest.ByHand, func(c *config.Config) { c.Dir = "/new" }))
+	wantEntries(t, c.Must(t, "XRANGE s - +"), int(made.Lost[0].Last.Ms)+1, 2000)
 }
 
 const readsFirstEntry = "EVAL redis.call('set','k','partial');return(redis.call('xrange','s','1','1')) 0"
 
-func wantLost(t *testing.T, c *client, line string) {
+func wantLost(t *testing.T, c *servertest.Client, line string) {
 	t.Helper()
-	if reply := fmt.Sprint(c.do(t, line)); !strings.Contains(reply, "ERR cannot read cold entries") {
+	if reply := fmt.Sprint(c.Do(t, line)); !strings.Contains(reply, "ERR cannot read cold entries") {
 		t.Errorf("%s: %.100s", line, reply)
 	}
 }
@@ -216,24 +182,24 @@ func TestScriptThatFindsDamageCostsOneRestart(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
 	damage(t, mem, firstPacks, inFirstBlock)
-	p := start(t, mem, byHand)
-	must.OK(t, dial(t, p).send("SET before 1", "MULTI", "SET inside 1", readsFirstEntry, "EXEC", readsFirstEntry))
+	p := start(t, mem, servertest.ByHand)
+	must.OK(t, dial(t, p).SendLines("SET before 1", "MULTI", "SET inside 1", readsFirstEntry, "EXEC", readsFirstEntry))
 	if err := p.wait(t); !errors.Is(err, replication.ErrStartAgain) {
 		t.Fatal(err)
 	}
-	for _, dir := range []string{dataDir, dataDir, newDir} {
+	for _, dir := range []string{servertest.DataDir, servertest.DataDir, newDir} {
 		if dir == newDir {
-			recovered(t, mem, dataDir)
+			recovered(t, mem, servertest.DataDir)
 		}
-		p = start(t, mem, byHand, func(c *config.Config) { c.Dir = dir })
+		p = start(t, mem, servertest.ByHand, func(c *config.Config) { c.Dir = dir })
 		c := dial(t, p)
-		if got := fmt.Sprint(c.must(t, "MGET before inside k")); got != "[1 <nil> v]" {
+		if got := fmt.Sprint(c.Must(t, "MGET before inside k")); got != "[1 <nil> v]" {
 			t.Errorf("%s has %s", dir, got)
 		}
-		if dir == dataDir {
+		if dir == servertest.DataDir {
 			wantLost(t, c, "EVAL return(redis.call('xrange','s','1','1')) 0")
 		}
-		wantEntries(t, c.must(t, "EVAL return(redis.call('xrange','s','50','60')) 0"), 50, 60)
+		wantEntries(t, c.Must(t, "EVAL return(redis.call('xrange','s','50','60')) 0"), 50, 60)
 		must.OK(t, p.stop(t))
 	}
 }
@@ -242,8 +208,8 @@ func TestScriptThatFindsDamageCostsOneRestart(t *testing.T) {
 func haltedOnDamage(t *testing.T) *vfs.Mem {
 	mem := packed(t)
 	damage(t, mem, firstPacks, inFirstBlock)
-	p := start(t, mem, byHand)
-	must.OK(t, dial(t, p).send(readsFirstEntry))
+	p := start(t, mem, servertest.ByHand)
+	must.OK(t, dial(t, p).SendLines(readsFirstEntry))
 	if err := p.wait(t); !errors.Is(err, replication.ErrStartAgain) {
 		t.Fatal(err)
 	}
@@ -266,19 +232,19 @@ func TestCrashBeforeAHaltSkipsOnlyAnUnacknowledgedScript(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
 	fs, arm, image := crashOnPackRead(mem)
-	c := dial(t, start(t, fs, byHand))
-	c.must(t, "DEBUG PACK") // waits for the reads of the startup
+	c := dial(t, start(t, fs, servertest.ByHand))
+	c.Must(t, "DEBUG PACK") // waits for the reads of the startup
 	arm()
-	c.must(t, readsFirstEntry)
+	c.Must(t, readsFirstEntry)
 	before, after := image.Load(), mem.KillProcess()
 	for _, crashed := range []*vfs.Mem{before, after} {
 		damage(t, crashed, firstPacks, inFirstBlock)
-		err := launch(t, crashed, testConfig(byHand)).wait(t)
+		err := launch(t, crashed, servertest.Config(servertest.ByHand)).wait(t)
 		if err == nil || errors.Is(err, replication.ErrStartAgain) != (crashed == before) {
 			t.Fatalf("acknowledged: %t: %v", crashed == after, err)
 		}
 	}
-	if got := dial(t, start(t, before, byHand)).must(t, "GET k"); got != "v" {
+	if got := dial(t, start(t, before, servertest.ByHand)).Must(t, "GET k"); got != "v" {
 		t.Errorf("k is %v", got)
 	}
 }
@@ -292,25 +258,25 @@ func TestSkipSurvivesPowerLossWithoutFsync(t *testing.T) {
 		if op.Kind == vfs.OpRename && strings.Contains(op.Path, "skipped-") {
 			saving.Store(true)
 		}
-		if op.Kind == vfs.OpSyncDir && op.Path == dataDir && saving.Swap(false) {
-			err = mem.SyncDir(dataDir)
+		if op.Kind == vfs.OpSyncDir && op.Path == servertest.DataDir && saving.Swap(false) {
+			err = mem.SyncDir(servertest.DataDir)
 			image = mem.CrashKeepNothing()
 		}
 		return err
-	}), byHand, func(c *config.Config) { c.Fsync = config.FsyncNo })
-	if got := dial(t, start(t, image, byHand)).must(t, "GET k"); got != "v" {
+	}), servertest.ByHand, func(c *config.Config) { c.Fsync = config.FsyncNo })
+	if got := dial(t, start(t, image, servertest.ByHand)).Must(t, "GET k"); got != "v" {
 		t.Errorf("k is %v", got)
 	}
 }
 
 func wantRecoveredKey(t *testing.T, mem vfs.FS, lostRanges int) (report string) {
 	t.Helper()
-	made := recovered(t, mem, dataDir)
-	c := dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = newDir }))
-	if got := c.must(t, "GET k"); got != "v" || len(made.Lost) != lostRanges {
+	made := recovered(t, mem, servertest.DataDir)
+	c := dial(t, start(t, mem, servertest.ByHand, func(c *config.Config) { c.Dir = newDir }))
+	if got := c.Must(t, "GET k"); got != "v" || len(made.Lost) != lostRanges {
 		t.Errorf("k is %v after %v", got, made)
 	}
-	c.must(t, "DEBUG DIGEST") // reads all entries
+	c.Must(t, "DEBUG DIGEST") // reads all entries
 	return made.String()
 }
 
@@ -318,7 +284,7 @@ func TestRecoveryFromTheOlderSnapshotSkips(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; see TestScriptThatFindsDamageCostsOneRestart")
 	t.Parallel()
 	mem := haltedOnDamage(t)
-	p := start(t, mem, byHand)
+	p := start(t, mem, servertest.ByHand)
 	must.OK(t, p.Snapshot())
 	must.OK(t, p.stop(t))
 	newest := snapshotFiles(t, mem)[0]
@@ -336,9 +302,9 @@ func TestScriptThatFailedOnALossFailsInRecovery(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
 	damage(t, mem, firstPacks, inFirstBlock)
-	p := start(t, mem, byHand)
+	p := start(t, mem, servertest.ByHand)
 	c := dial(t, p)
-	c.must(t, "EVAL redis.call('set','n',#redis.call('xrange','s','300','1500')) 0")
+	c.Must(t, "EVAL redis.call('set','n',#redis.call('xrange','s','300','1500')) 0")
 	wantLost(t, c, "XRANGE s 1 1")
 	wantLost(t, c, "EVAL redis.call('xrange','s','1','1');redis.call('del','k') 0")
 	must.OK(t, p.stop(t))
@@ -360,26 +326,26 @@ func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
 			t.Parallel()
 			mem := packed(t)
 			damage(t, mem, firstPacks, offset)
-			p := start(t, mem, byHand)
+			p := start(t, mem, servertest.ByHand)
 			c := dial(t, p)
-			c.must(t, "DEBUG PACK")
-			c.must(t, "XQ.SET s GROUP g FILTER f wanted")
+			c.Must(t, "DEBUG PACK")
+			c.Must(t, "XQ.SET s GROUP g FILTER f wanted")
 			waittest.Until(t, "maintenance has reached the damaged pack", func() bool { return p.packs().Damaged == 1 })
 
 			for _, line := range []string{"XADD t 7-7 f other", "XGROUP CREATE t g 0", "XQ.SET t GROUP g FILTER f wanted"} {
-				c.must(t, line)
+				c.Must(t, line)
 			}
 			waittest.Until(t, "maintenance has skipped the entry of another stream", func() bool {
-				return strings.Contains(fmt.Sprint(c.must(t, "XINFO GROUPS t")), "last-delivered-id 7-7")
+				return strings.Contains(fmt.Sprint(c.Must(t, "XINFO GROUPS t")), "last-delivered-id 7-7")
 			})
-			c.must(t, "XADD s * f wanted")
+			c.Must(t, "XADD s * f wanted")
 			for _, line := range []string{"XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >", "XREADGROUP GROUP g c STREAMS s >"} {
-				err, _ := c.do(t, line).(errReply)
+				err, _ := c.Do(t, line).(resptest.Error)
 				wantMentions(t, line, err, "ERR", firstPacks, "offset")
 			}
-			c.must(t, "SET k after")
+			c.Must(t, "SET k after")
 			must.OK(t, p.stop(t))
-			if got := dial(t, start(t, mem, byHand)).must(t, "GET k"); got != "after" {
+			if got := dial(t, start(t, mem, servertest.ByHand)).Must(t, "GET k"); got != "after" {
 				t.Errorf("k is %v after a restart", got)
 			}
 		})
@@ -390,17 +356,17 @@ func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	mem := newDisk()
-	p := start(t, mem, byHand)
+	p := start(t, mem, servertest.ByHand)
 	c := dial(t, p)
 	for _, from := range []int{1, 35_001} { // more than a recovery keeps in memory, and a rest
-		addEntries(t, c, "s", from, min(from+34_999, 36_000))
-		c.must(t, "DEBUG PACK")
+		servertest.AddEntries(t, c, "s", from, min(from+34_999, 36_000))
+		c.Must(t, "DEBUG PACK")
 	}
-	c.must(t, "XTRIM s MINID 7")
-	digest := c.must(t, "DEBUG DIGEST")
+	c.Must(t, "XTRIM s MINID 7")
+	digest := c.Must(t, "DEBUG DIGEST")
 	must.OK(t, p.stop(t))
-	recovered(t, mem, dataDir)
-	if got := dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = newDir })).must(t, "DEBUG DIGEST"); got != digest {
+	recovered(t, mem, servertest.DataDir)
+	if got := dial(t, start(t, mem, servertest.ByHand, func(c *config.Config) { c.Dir = newDir })).Must(t, "DEBUG DIGEST"); got != digest {
 		t.Errorf("digest %v, want %v", got, digest)
 	}
 }
@@ -409,34 +375,34 @@ func TestNodeStartsWithoutAPackFile(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
 	must.OK(t, mem.Rename(firstPacks, "/away"))
-	p := start(t, mem, byHand)
+	p := start(t, mem, servertest.ByHand)
 	c := dial(t, p)
 	wantLost(t, c, "XRANGE s - + COUNT 1")
 	wantLost(t, c, readsFirstEntry)
-	c.must(t, "XQ.SET s MAXLEN 1998")
-	addEntries(t, c, "s", 2001, 2001)
-	c.must(t, "XQ.SET s")
-	addEntries(t, c, "s", 2002, 2100)
-	c.must(t, "DEBUG PACK")
-	c.must(t, "DEBUG RELOAD")
+	c.Must(t, "XQ.SET s MAXLEN 1998")
+	servertest.AddEntries(t, c, "s", 2001, 2001)
+	c.Must(t, "XQ.SET s")
+	servertest.AddEntries(t, c, "s", 2002, 2100)
+	c.Must(t, "DEBUG PACK")
+	c.Must(t, "DEBUG RELOAD")
 	must.OK(t, p.stop(t))
 
 	must.OK(t, mem.Rename("/away", firstPacks))
-	wantEntries(t, dial(t, start(t, mem, byHand)).must(t, "XRANGE s - +"), 1, 2100)
+	wantEntries(t, dial(t, start(t, mem, servertest.ByHand)).Must(t, "XRANGE s - +"), 1, 2100)
 }
 
 func TestGroupStatusAnswersWithoutAPackFile(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
-	p := start(t, mem, byHand)
+	p := start(t, mem, servertest.ByHand)
 	c := dial(t, p)
 	for _, line := range []string{"XGROUP CREATE s inside 1000-1", "XQ.SET s GROUP inside ACKWAIT 1000", "DEBUG RELOAD"} {
-		c.must(t, line)
+		c.Must(t, line)
 	}
 	must.OK(t, p.stop(t))
 	must.OK(t, mem.Remove(firstPacks))
-	c = dial(t, start(t, mem, byHand))
-	for _, reply := range []any{pairs(c.must(t, "XQ.INFO s"))["groups"], c.must(t, "XINFO GROUPS s")} {
+	c = dial(t, start(t, mem, servertest.ByHand))
+	for _, reply := range []any{pairs(c.Must(t, "XQ.INFO s"))["groups"], c.Must(t, "XINFO GROUPS s")} {
 		unread, inside := pairs(reply.([]any)[0]), pairs(reply.([]any)[1])
 		if lag := inside["lag"].(int64); unread["lag"] != int64(2000) || lag < 1000 || lag > 1300 || inside["lag-ms"] == int64(0) {
 			t.Errorf("%v", reply)
@@ -454,15 +420,15 @@ func TestFullDiskKeepsOldEntriesInMemory(t *testing.T) {
 			return syscall.ENOSPC
 		}
 		return nil
-	}), byHand)
+	}), servertest.ByHand)
 	c := dial(t, p)
-	addEntries(t, c, "s", 1, 1000)
+	servertest.AddEntries(t, c, "s", 1, 1000)
 	full.Store(true)
-	err, _ := c.do(t, "DEBUG PACK").(errReply)
+	err, _ := c.Do(t, "DEBUG PACK").(resptest.Error)
 	wantMentions(t, "DEBUG PACK", err, "no space")
 	wantMentions(t, "a snapshot", p.Snapshot(), "no space")
-	wantEntries(t, c.must(t, "XRANGE s - +"), 1, 1000)
-	wantEntries(t, dial(t, start(t, mem.CrashKeepNothing(), byHand)).must(t, "XRANGE s - +"), 1, 1000)
+	wantEntries(t, c.Must(t, "XRANGE s - +"), 1, 1000)
+	wantEntries(t, dial(t, start(t, mem.CrashKeepNothing(), servertest.ByHand)).Must(t, "XRANGE s - +"), 1, 1000)
 	full.Store(false)
 	if err := p.Snapshot(); err != nil || p.packs().Unwritten != 0 {
 		t.Errorf("%v, %+v", err, p.packs())
@@ -472,7 +438,7 @@ func TestFullDiskKeepsOldEntriesInMemory(t *testing.T) {
 func TestDeletedEntriesFreeTheDisk(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "waits for 10 s or more")
 	t.Parallel()
-	p := start(t, packed(t), streamMemory("1mb"))
+	p := start(t, packed(t), servertest.StreamMemory("1mb"))
 	c := dial(t, p)
 	whole := p.packs().Files
 	for i := 1; i <= 2000; i += 20 {
@@ -480,28 +446,28 @@ func TestDeletedEntriesFreeTheDisk(t *testing.T) {
 		for j := i + 1; j < i+20; j++ {
 			line += fmt.Sprintf(" %d-1", j)
 		}
-		c.must(t, line)
+		c.Must(t, line)
 	}
 	waittest.Until(t, "the files have shrunk", func() bool { return p.packs().Files < whole/4 })
 	for i := 1; i <= 2000; i += 20 {
-		wantEntries(t, c.must(t, fmt.Sprintf("XRANGE s %d %d", i, i+19)), i, i)
+		wantEntries(t, c.Must(t, fmt.Sprintf("XRANGE s %d %d", i, i+19)), i, i)
 	}
 }
 
 func TestBackupHasTheOldEntries(t *testing.T) {
 	t.Parallel()
-	p := start(t, packed(t), byHand)
+	p := start(t, packed(t), servertest.ByHand)
 	c := dial(t, p)
-	c.must(t, "COPY s b")
-	c.must(t, "XDEL b 7-1")
-	digest, file := c.must(t, "DEBUG DIGEST"), backupOf(t, p)
+	c.Must(t, "COPY s b")
+	c.Must(t, "XDEL b 7-1")
+	digest, file := c.Must(t, "DEBUG DIGEST"), backupOf(t, p)
 	if !bytes.HasPrefix(file, []byte("MILLRACE BACKUP 2 ")) {
 		t.Errorf("%.30q", file)
 	}
 	if content, err := offline.ExamineBackup(bytes.NewReader(file)); err != nil || content.Entries != 3999 {
 		t.Errorf("%+v, %v", content, err)
 	}
-	if keys, _, err := offline.SavedKeys(bytes.NewReader(file), "s"); err != nil || string(keys[0].Value) != c.must(t, "DUMP s") {
+	if keys, _, err := offline.SavedKeys(bytes.NewReader(file), "s"); err != nil || string(keys[0].Value) != c.Must(t, "DUMP s") {
 		t.Errorf("the backup has another stream: %v", err)
 	}
 	for _, partitions := range []int{1, 3} {
@@ -509,12 +475,12 @@ func TestBackupHasTheOldEntries(t *testing.T) {
 		if _, err := offline.Restore(bytes.NewReader(file), dir, offline.RestoreOptions{Partitions: partitions}); err != nil {
 			t.Fatal(err)
 		}
-		restored := start(t, vfs.OS(), byHand, func(c *config.Config) { c.Dir = dir })
+		restored := start(t, vfs.OS(), servertest.ByHand, func(c *config.Config) { c.Dir = dir })
 		c := dial(t, restored)
 		for range 3 { // each snapshot sweeps
-			c.must(t, "DEBUG RELOAD")
+			c.Must(t, "DEBUG RELOAD")
 		}
-		if got := c.must(t, "DEBUG DIGEST"); got != digest || restored.stop(t) != nil {
+		if got := c.Must(t, "DEBUG DIGEST"); got != digest || restored.stop(t) != nil {
 			t.Errorf("%d partitions: digest %v, want %v", partitions, got, digest)
 		}
 		if found, err := offline.Examine(dir); err != nil || found.Packs.Files != 1 || len(found.Packs.Unnamed) > 0 {
@@ -534,30 +500,30 @@ func TestGoldenBackupWithPacksOpens(t *testing.T) {
 	t.Parallel()
 	const path = "testdata/backup-shared-pack.golden"
 	if *updateGolden {
-		p := start(t, newDisk(), byHand)
+		p := start(t, newDisk(), servertest.ByHand)
 		c := dial(t, p)
-		addEntries(t, c, "s", 1, 9)
-		c.must(t, "XDEL s 1-1")
-		addEntries(t, c, "other", 1, 1)
-		c.must(t, "DEBUG PACK ALL")
-		c.must(t, "XDEL s 2-1")
+		servertest.AddEntries(t, c, "s", 1, 9)
+		c.Must(t, "XDEL s 1-1")
+		servertest.AddEntries(t, c, "other", 1, 1)
+		c.Must(t, "DEBUG PACK ALL")
+		c.Must(t, "XDEL s 2-1")
 		must.OK(t, os.WriteFile(path, backupOf(t, p), 0o644))
 	}
 	restoreGolden(t, "testdata/backup-2.golden")
-	wantEntries(t, restoreGolden(t, path).must(t, "XRANGE other - +"), 1, 1)
+	wantEntries(t, restoreGolden(t, path).Must(t, "XRANGE other - +"), 1, 1)
 }
 
-func restoreGolden(t *testing.T, path string) *client {
+func restoreGolden(t *testing.T, path string) *servertest.Client {
 	file, err := os.ReadFile(path)
 	dir := filepath.Join(t.TempDir(), "new")
 	if err == nil {
 		_, err = offline.Restore(bytes.NewReader(file), dir, offline.RestoreOptions{})
 	}
 	must.OK(t, err)
-	c := dial(t, start(t, vfs.OS(), byHand, func(c *config.Config) { c.Dir = dir }))
-	if deleted := c.must(t, "XDEL s 1-1 2-1 3-1"); deleted != int64(1) {
+	c := dial(t, start(t, vfs.OS(), servertest.ByHand, func(c *config.Config) { c.Dir = dir }))
+	if deleted := c.Must(t, "XDEL s 1-1 2-1 3-1"); deleted != int64(1) {
 		t.Errorf("%v deleted", deleted)
 	}
-	wantEntries(t, c.must(t, "XRANGE s - +"), 4, 9)
+	wantEntries(t, c.Must(t, "XRANGE s - +"), 4, 9)
 	return c
 }

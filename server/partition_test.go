@@ -8,23 +8,20 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
-
-func inPartitions(n int) func(*config.Config) {
-	return func(c *config.Config) { c.Partitions = n }
-}
 
 // A partition without writes does not keep the log of the others from being deleted, and stays
 // usable.
 func TestIdlePartitionDoesNotPinTheLog(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
-	p := start(t, disk, smallSnapshots, inPartitions(4), debugAllowed)
+	p := start(t, disk, smallSnapshots, servertest.InPartitions(4), debugAllowed)
 	c := dial(t, p)
 	limit := 0
 	for range 200 {
-		c.must(t, "XADD big MAXLEN 5 * f "+strings.Repeat("y", 9<<10))
+		c.Must(t, "XADD big MAXLEN 5 * f "+strings.Repeat("y", 9<<10))
 		must.OK(t, p.partitions.Snapshotter.TakeDue(t.Context()))
 		limit = max(limit, p.disk.Log.Stats().Segments)
 	}
@@ -32,10 +29,10 @@ func TestIdlePartitionDoesNotPinTheLog(t *testing.T) {
 	if limit > enough {
 		t.Errorf("up to %d segments, want %d at most", limit, enough)
 	}
-	before := c.must(t, "DEBUG DIGEST")
+	before := c.Must(t, "DEBUG DIGEST")
 	must.OK(t, p.stop(t))
 	p = start(t, disk, smallSnapshots, debugAllowed)
-	if after := dial(t, p).must(t, "DEBUG DIGEST"); after != before {
+	if after := dial(t, p).Must(t, "DEBUG DIGEST"); after != before {
 		t.Errorf("digest %v after the restart, was %v", after, before)
 	}
 }
@@ -45,7 +42,7 @@ func TestIdlePartitionDoesNotPinTheLog(t *testing.T) {
 func TestDirectoryKeepsItsPartitions(t *testing.T) {
 	disk := newDisk()
 	for _, asked := range []int{4, 1, 2, 8} {
-		p := start(t, disk, inPartitions(asked))
+		p := start(t, disk, servertest.InPartitions(asked))
 		if n := len(p.partitions.All()); n != 4 {
 			t.Fatalf("%d partitions with --partitions %d, want 4", n, asked)
 		}
@@ -62,12 +59,12 @@ func debugAllowed(c *config.Config) { c.EnableDebugCommand = config.DebugYes }
 func TestToolsKnowAllGroups(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	p := start(t, vfs.OS(), inPartitions(3), func(c *config.Config) { c.Dir, c.LogSegmentBytes = dir, 1<<20 })
+	p := start(t, vfs.OS(), servertest.InPartitions(3), func(c *config.Config) { c.Dir, c.LogSegmentBytes = dir, 1<<20 })
 	c := dial(t, p)
 	for i := range 9 {
-		c.must(t, fmt.Sprint("XADD stream", i, " 1-1 f v"))
+		c.Must(t, fmt.Sprint("XADD stream", i, " 1-1 f v"))
 	}
-	c.must(t, "SAVE")
+	c.Must(t, "SAVE")
 	must.OK(t, p.stop(t))
 	var check, dump, one strings.Builder
 	must.OK(t, Check(dir, &check))

@@ -13,20 +13,22 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // split leaves the trio with the partitions 2 and 3, which have half of the slots each: the keys s and b are in the first, a is in the second.
 func (tr *trio) split() *trio {
-	tr.dial(0).must(tr.t, "MILLRACE MERGE 1")
+	tr.dial(0).Must(tr.t, "MILLRACE MERGE 1")
 	tr.atRest(1)
-	tr.dial(0).must(tr.t, "MILLRACE SPLIT 0 8192")
+	tr.dial(0).Must(tr.t, "MILLRACE SPLIT 0 8192")
 	tr.atRest(3)
 	return tr
 }
@@ -57,7 +59,7 @@ func (tr *trio) place(upper bool, nodes ...int) {
 	for _, i := range nodes {
 		line += " " + tr.nodes[i].disk.DataDir.Node().ID
 	}
-	tr.dial(0).must(tr.t, line)
+	tr.dial(0).Must(tr.t, line)
 	tr.atRest(3)
 }
 
@@ -76,9 +78,9 @@ func wantReply(t *testing.T, got any, want string) {
 	}
 }
 
-func next(t *testing.T, c *client) any {
+func next(t *testing.T, c *servertest.Client) any {
 	t.Helper()
-	v, err := c.receive()
+	v, err := c.Next()
 	must.OK(t, err)
 	return v
 }
@@ -86,26 +88,26 @@ func next(t *testing.T, c *client) any {
 // Messages of scripts, invalidations and keyspace events reach a node without a replica. In real time,
 // a busy machine can end the forwarding session, which invalidates all keys and may drop a message.
 func TestNodeNotifiesOfPartitionsThatItDoesNotHave(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		c := newTrioOn(t, "1gb", meshtest.New()).split()
 		c.place(true, 2)
 		time.Sleep(5 * time.Second) // the forwarding session moves to the leader
 		forwarded, other := c.dial(0), c.dial(2)
 		listener := c.dial(0)
-		cache := listener.must(t, "CLIENT ID")
+		cache := listener.Must(t, "CLIENT ID")
 		for _, channel := range []string{"news", "__keyevent@0__:del", "__redis__:invalidate"} {
-			listener.must(t, "SUBSCRIBE "+channel)
+			listener.Must(t, "SUBSCRIBE "+channel)
 		}
-		other.mustWords(t, "EVAL", "redis.call('publish', 'news', 'hello')", "1", "a")
+		other.DoWords(t, "EVAL", "redis.call('publish', 'news', 'hello')", "1", "a")
 		wantReply(t, next(t, listener), "[message news hello]")
-		forwarded.must(t, fmt.Sprint("CLIENT TRACKING ON REDIRECT ", cache))
-		forwarded.must(t, "GET a")
-		other.must(t, "SET a 6")
+		forwarded.Must(t, fmt.Sprint("CLIENT TRACKING ON REDIRECT ", cache))
+		forwarded.Must(t, "GET a")
+		other.Must(t, "SET a 6")
 		wantReply(t, next(t, listener), "[message __redis__:invalidate [a]]")
-		forwarded.must(t, "CLIENT TRACKING OFF")
-		other.must(t, "CONFIG SET notify-keyspace-events Eg")
+		forwarded.Must(t, "CLIENT TRACKING OFF")
+		other.Must(t, "CONFIG SET notify-keyspace-events Eg")
 		waittest.Until(t, "all nodes have the setting", func() bool { return c.nodes[0].partitions.All()[0].Machine.Interest()&commands.EventKeyevent != 0 })
-		other.must(t, "DEL a")
+		other.Must(t, "DEL a")
 		wantReply(t, next(t, listener), "[message __keyevent@0__:del a]")
 	})
 }
@@ -116,35 +118,35 @@ func TestNodeServesPartitionsThatItDoesNotHave(t *testing.T) {
 	forwarded, other := c.dial(0), c.dial(2)
 
 	t.Log("old entries, a long reply, and what is known of streams")
-	wantEntries(t, forwarded.must(t, "XRANGE s - +"), 1, 2000)
-	wantReply(t, forwarded.must(t, "XDEL s 7-1"), "1")
-	wantReply(t, forwarded.must(t, "MILLRACE COUNT s - +"), "1999")
+	wantEntries(t, forwarded.Must(t, "XRANGE s - +"), 1, 2000)
+	wantReply(t, forwarded.Must(t, "XDEL s 7-1"), "1")
+	wantReply(t, forwarded.Must(t, "MILLRACE COUNT s - +"), "1999")
 	for _, line := range []string{"MILLRACE STREAMS", "MILLRACE STREAM s"} {
-		if got := fmt.Sprint(forwarded.must(t, line)); !strings.Contains(got, `"length":1999`) {
+		if got := fmt.Sprint(forwarded.Must(t, line)); !strings.Contains(got, `"length":1999`) {
 			t.Errorf("%s: %s", line, got)
 		}
 	}
 
 	t.Log("transactions, and commands for all partitions")
 	for _, line := range []string{"WATCH a", "MULTI", "SET a 5", "GET a"} {
-		forwarded.must(t, line)
+		forwarded.Must(t, line)
 	}
-	wantReply(t, forwarded.must(t, "EXEC"), "[OK 5]")
-	wantReply(t, forwarded.must(t, "DBSIZE"), "3")
-	wantReply(t, forwarded.must(t, "MGET b a"), "[6 5]")
+	wantReply(t, forwarded.Must(t, "EXEC"), "[OK 5]")
+	wantReply(t, forwarded.Must(t, "DBSIZE"), "3")
+	wantReply(t, forwarded.Must(t, "MGET b a"), "[6 5]")
 
 	t.Log("waits in two partitions, and their ends")
 	waiter := c.dial(0)
-	id := waiter.must(t, "CLIENT ID")
-	_ = waiter.send("BLPOP {a}l {b}l 0", "XREAD BLOCK 0 STREAMS s $")
+	id := waiter.Must(t, "CLIENT ID")
+	_ = waiter.SendLines("BLPOP {a}l {b}l 0", "XREAD BLOCK 0 STREAMS s $")
 	c.nodes[0].blocked(t, 1)
-	other.must(t, "RPUSH {b}l x")
+	other.Must(t, "RPUSH {b}l x")
 	wantReply(t, next(t, waiter), "[{b}l x]")
-	waittest.Until(t, "the wait is ended", func() bool { return forwarded.must(t, fmt.Sprint("CLIENT UNBLOCK ", id)) == int64(1) })
+	waittest.Until(t, "the wait is ended", func() bool { return forwarded.Must(t, fmt.Sprint("CLIENT UNBLOCK ", id)) == int64(1) })
 	wantReply(t, next(t, waiter), "<nil>")
 
 	t.Log("settings reach all partitions")
-	forwarded.must(t, "CONFIG SET stream-node-max-entries 9")
+	forwarded.Must(t, "CONFIG SET stream-node-max-entries 9")
 	waittest.Until(t, "the partition has the setting", func() (has bool) {
 		pt := c.nodes[1].partitions.Get(2)
 		pt.Inspect(func(replication.StateMachine, int64) { has = pt.Machine.Settings().StreamNodeMaxEntries == 9 })
@@ -152,11 +154,11 @@ func TestNodeServesPartitionsThatItDoesNotHave(t *testing.T) {
 	})
 
 	t.Log("a full node")
-	other.must(t, "CONFIG SET maxmemory 1")
-	err, _ := forwarded.do(t, "SET a 1").(errReply)
+	other.Must(t, "CONFIG SET maxmemory 1")
+	err, _ := forwarded.Do(t, "SET a 1").(resptest.Error)
 	wantMentions(t, "a change on the full node", err, "OOM")
-	forwarded.expect(t, "XQ.SET {a}missing MAXLEN 1 => ^OOM")
-	forwarded.must(t, "SET b 1")
+	forwarded.Expect(t, "XQ.SET {a}missing MAXLEN 1 => ^OOM")
+	forwarded.Must(t, "SET b 1")
 }
 
 func TestWaitsGoOnWhilePartitionsChange(t *testing.T) {
@@ -165,10 +167,10 @@ func TestWaitsGoOnWhilePartitionsChange(t *testing.T) {
 	c := packedTrio(t)
 	reader, first, second := c.dial(0), c.dial(0), c.dial(0)
 	for i, wait := range []struct {
-		*client
+		*servertest.Client
 		line string
 	}{{reader, "XREAD BLOCK 0 STREAMS s $"}, {first, "BLPOP {b}l 0"}, {second, "BLPOP {b}l 0"}} {
-		_ = wait.send(wait.line)
+		_ = wait.SendLines(wait.line)
 		c.nodes[0].blocked(t, i+1)
 	}
 	c.split().place(false, 1)
@@ -180,8 +182,8 @@ func TestWaitsGoOnWhilePartitionsChange(t *testing.T) {
 	c.place(false, 0, 2)
 	c.wantAlone(0, 1, 2000)
 	c.nodes[0].blocked(t, 3)
-	addEntries(t, c.dial(1), "s", 2001, 2001)
-	c.dial(1).must(t, "RPUSH {b}l 1 2")
+	servertest.AddEntries(t, c.dial(1), "s", 2001, 2001)
+	c.dial(1).Must(t, "RPUSH {b}l 1 2")
 	wantEntries(t, next(t, reader).([]any)[0].([]any)[1], 2001, 2001)
 	wantReply(t, []any{next(t, first), next(t, second)}, "[[{b}l 1] [{b}l 2]]")
 }
@@ -192,19 +194,19 @@ func TestOrdersThatCannotBeCarriedOut(t *testing.T) {
 	c := newTrio(t, "all")
 	node, down := c.nodes[0].disk.DataDir.Node().ID, c.nodes[2].addr
 	c.stop(2)
-	c.dial(0).must(t, "MILLRACE SPLIT 1 12288") // without a slot it would need the leader, which may be changing
+	c.dial(0).Must(t, "MILLRACE SPLIT 1 12288") // without a slot it would need the leader, which may be changing
 	first := c.dial(0)
 	waittest.Until(t, "the split says what it waits for", func() bool {
-		return strings.Contains(fmt.Sprint(first.must(t, "MILLRACE OVERVIEW")), `"waits":"node `+down+" is down")
+		return strings.Contains(fmt.Sprint(first.Must(t, "MILLRACE OVERVIEW")), `"waits":"node `+down+" is down")
 	})
 	for line, want := range map[string]string{
 		"MILLRACE SPLIT 9": "no partition '9'", "MILLRACE SPLIT 1 16384": "invalid slot '16384'", "MILLRACE MERGE 0": "wait for it to finish, or cancel it",
 		"MILLRACE PLACE 0 " + node: "must stay on all nodes", "MILLRACE PLACE 1 " + node + " " + node: "listed twice", "MILLRACE PLACE 1 00000000000000aa": "no node",
 	} {
-		err, _ := c.dial(0).do(t, line).(errReply)
+		err, _ := c.dial(0).Do(t, line).(resptest.Error)
 		wantMentions(t, line, err, "ERR", want)
 	}
-	c.dial(0).must(t, "MILLRACE CANCEL")
+	c.dial(0).Must(t, "MILLRACE CANCEL")
 	c.start(2)
 	c.atRest(2)
 }
@@ -215,8 +217,8 @@ func TestBackupAndRecoveryOfPartitionsOnSeveralNodes(t *testing.T) {
 	c := apart(t)
 	wantAll := func(p *process) {
 		t.Helper()
-		wantEntries(t, dial(t, p).must(t, "XRANGE s - +"), 1, 2000)
-		wantReply(t, dial(t, p).must(t, "MGET a b"), "[6 6]")
+		wantEntries(t, dial(t, p).Must(t, "XRANGE s - +"), 1, 2000)
+		wantReply(t, dial(t, p).Must(t, "MGET a b"), "[6 6]")
 		wantReply(t, len(p.partitions.All()), "2")
 	}
 	dir := filepath.Join(t.TempDir(), "restored")
@@ -248,7 +250,7 @@ func TestDroppedReplicaIsFreed(t *testing.T) {
 		slices.Repeat([]string{"BLPOP {b}list 0.001"}, 50),
 		{"WATCH b", "MULTI", "XRANGE s - + COUNT 1", "EXEC", "EVAL return(1) 1 b", "MGET a b", "DBSIZE", "WATCH b"},
 	} {
-		must.OK(t, idle.send(pipeline...))
+		must.OK(t, idle.SendLines(pipeline...))
 		for range pipeline {
 			next(t, idle)
 		}
@@ -259,5 +261,5 @@ func TestDroppedReplicaIsFreed(t *testing.T) {
 		runtime.GC()
 		return replica.Value() == nil
 	})
-	idle.must(t, "PING")
+	idle.Must(t, "PING")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 const (
@@ -118,26 +119,9 @@ const libraryOfTests = "#!lua name=tests\n" +
 
 // pipelineCounter counts the log entries of pipelines. Each costs a sync or a Raft round.
 type pipelineCounter struct {
-	*client
+	*servertest.Client
 	node   *process
 	values map[string]string // by their placeholders
-}
-
-// exchange sends lines in one write, and returns their replies.
-func (cl *client) exchange(t testing.TB, lines ...string) []any {
-	t.Helper()
-	must.OK(t, cl.send(lines...))
-	return cl.replies(t, len(lines))
-}
-
-func (cl *client) replies(t testing.TB, n int) (replies []any) {
-	t.Helper()
-	for range n {
-		reply, err := cl.receive()
-		must.OK(t, err)
-		replies = append(replies, reply)
-	}
-	return replies
 }
 
 // pipe sends the lines for each of the numbered units in one write. It returns the first error reply.
@@ -149,7 +133,7 @@ func (c *pipelineCounter) pipe(t *testing.T, lines []string, units int) error {
 		}
 	}
 	must.OK(t, c.Send(all...))
-	return firstError(c.replies(t, len(all)))
+	return firstError(c.Replies(t, len(all)))
 }
 
 func firstError(reply any) error {
@@ -184,7 +168,7 @@ func (c *pipelineCounter) reset(t *testing.T, u pipelinedUnit, units int) {
 	must.OK(t, err)
 	c.values = map[string]string{"@tests": libraryOfTests, "@redis": string(redis)}
 	must.OK(t, c.pipe(t, []string{"FLUSHALL", "FUNCTION FLUSH", "SCRIPT FLUSH", "FUNCTION LOAD @tests", "HIMPORT PREPARE fields f"}, 1))
-	replies := c.exchange(t,
+	replies := c.Exchange(t,
 		"XADD source 7-1 f v", "DUMP source", "XTRIM source MAXLEN 0", "DUMP source", "FUNCTION DUMP",
 		"SCRIPT LOAD return(redis.call('incr',KEYS[1]))", "SCRIPT LOAD return(redis.call('get',KEYS[1]))")
 	for name, i := range map[string]int{"@stream": 1, "@empty": 3, "@functions": 4, "@script": 5, "@reader": 6} {
@@ -214,9 +198,9 @@ func (c *pipelineCounter) checkChanges(t *testing.T, u pipelinedUnit) {
 	c.reset(t, u, 1)
 	last := len(u.lines) - 1
 	must.OK(t, c.pipe(t, u.lines[:last], 1))
-	before := fmt.Sprint(c.exchange(t, "DEBUG DIGEST", "FUNCTION LIST"))
+	before := fmt.Sprint(c.Exchange(t, "DEBUG DIGEST", "FUNCTION LIST"))
 	must.OK(t, c.pipe(t, u.lines[last:], 1))
-	if after := fmt.Sprint(c.exchange(t, "DEBUG DIGEST", "FUNCTION LIST")); after == before {
+	if after := fmt.Sprint(c.Exchange(t, "DEBUG DIGEST", "FUNCTION LIST")); after == before {
 		t.Errorf("%v changes nothing", u.lines)
 	}
 }
@@ -226,7 +210,7 @@ func onePartition(c *config.Config) { c.Partitions, c.EnableDebugCommand = 1, co
 func TestPipelineOfAnyCommandSharesItsSyncs(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "sends 100,000 commands; TestPipelineSharesItsRounds has the main cases")
 	p := start(t, newDisk(), onePartition)
-	c := &pipelineCounter{client: dial(t, p), node: p}
+	c := &pipelineCounter{Client: dial(t, p), node: p}
 	for _, u := range pipelinedUnitsOf(t, control.NewTable()) {
 		if u.command.Flags&commands.Write != 0 {
 			c.checkChanges(t, u)
@@ -240,13 +224,13 @@ func TestPipelineOfAnyCommandSharesItsSyncs(t *testing.T) {
 
 func TestPipelineOfAnyCommandSharesItsRounds(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "sends 100,000 commands; TestPipelineSharesItsRounds has the main cases")
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		cluster := newClockCluster(t, 3)
 		cluster.configure = onePartition
 		cluster.start()
 		for i, u := range pipelinedUnitsOf(t, control.NewTable()) {
 			n := cluster.nodes[i%3]
-			c := &pipelineCounter{client: n.client, node: n.process}
+			c := &pipelineCounter{Client: n.Client, node: n.process}
 			c.check(t, u, "XADD log * f v")
 		}
 	})

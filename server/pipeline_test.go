@@ -15,23 +15,14 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
-func linesOf(unit string) []string { return strings.Split(unit, "; ") }
-
-// wantReplies sends the commands of a pipeline in one write, and compares their replies.
-func (cl *client) wantReplies(t *testing.T, pipeline, want string) {
-	t.Helper()
-	if got := fmt.Sprint(cl.exchange(t, linesOf(pipeline)...)); got != want {
-		t.Errorf("%s: got %s, want %s", pipeline, got, want)
-	}
-}
-
 // wantSharedRounds checks that a pipeline of 100 units takes few entries of the logs on a node.
-func wantSharedRounds(t *testing.T, c *client, on *process, unit string) {
+func wantSharedRounds(t *testing.T, c *servertest.Client, on *process, unit string) {
 	t.Helper()
 	began := on.applied()
-	replies := c.exchange(t, slices.Repeat(linesOf(unit), pipelineUnits)...)
+	replies := c.Exchange(t, slices.Repeat(servertest.LinesOf(unit), pipelineUnits)...)
 	if err := firstError(replies); err != nil {
 		t.Errorf("%s: %v", unit, err)
 	}
@@ -61,16 +52,16 @@ func TestPipelineSharesItsRounds(t *testing.T) {
 		"topic":            {3, 1, "XQ.TOPIC s SHARDS 4"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
+			servertest.InVirtualTime(t, func(t *testing.T) {
 				cluster := newClockCluster(t, row.nodes)
 				cluster.configure = func(c *config.Config) { c.Partitions = row.partitions }
 				cluster.start()
-				cluster.nodes[0].must(t, row.setup)
-				cluster.nodes[0].must(t, "XGROUP CREATE s g 0 MKSTREAM")
+				cluster.nodes[0].Must(t, row.setup)
+				cluster.nodes[0].Must(t, "XGROUP CREATE s g 0 MKSTREAM")
 				for _, n := range cluster.nodes {
-					n.must(t, "XLEN s") // the node looks up the topic
+					n.Must(t, "XLEN s") // the node looks up the topic
 					for _, unit := range append(unitsWithoutBlock, unitWithBlock) {
-						wantSharedRounds(t, n.client, n.process, unit)
+						wantSharedRounds(t, n.Client, n.process, unit)
 					}
 				}
 			})
@@ -89,14 +80,14 @@ func TestForwardedPipelineSharesItsRoundsAndStopsAtABlockedCommand(t *testing.T)
 	for i := range tr.nodes {
 		c, other := tr.dial(i), tr.dial((i+1)%3)
 		for _, key := range []string{"a", "b"} {
-			c.must(t, "DEL "+key+" {"+key+"}after")
+			c.Must(t, "DEL "+key+" {"+key+"}after")
 			unit := strings.ReplaceAll("MULTI; RPUSH K x; EXEC; LLEN K; BLPOP K 0", "K", key)
-			c.wantReplies(t, unit+"; "+unit, fmt.Sprintf("[OK QUEUED [1] 1 [%s x] OK QUEUED [1] 1 [%[1]s x]]", key))
-			must.OK(t, c.send("MULTI", "SET {"+key+"}after 1", "EXEC", "BLPOP "+key+" 0", "INCR {"+key+"}after"))
-			c.replies(t, 3)
+			c.WantReplies(t, unit+"; "+unit, fmt.Sprintf("[OK QUEUED [1] 1 [%s x] OK QUEUED [1] 1 [%[1]s x]]", key))
+			must.OK(t, c.SendLines("MULTI", "SET {"+key+"}after 1", "EXEC", "BLPOP "+key+" 0", "INCR {"+key+"}after"))
+			c.Replies(t, 3)
 			tr.nodes[i].blocked(t, 1)
-			other.wantReplies(t, "GET {"+key+"}after; RPUSH "+key+" y", "[1 1]")
-			wantReply(t, c.replies(t, 2), "[["+key+" y] 2]")
+			other.WantReplies(t, "GET {"+key+"}after; RPUSH "+key+" y", "[1 1]")
+			wantReply(t, c.Replies(t, 2), "[["+key+" y] 2]")
 		}
 	}
 }
@@ -104,32 +95,32 @@ func TestForwardedPipelineSharesItsRoundsAndStopsAtABlockedCommand(t *testing.T)
 func TestTransactionsShareSyncsWithoutRaisingTheLevel(t *testing.T) {
 	disk := newDisk()
 	older := commandstest.TableAt(feature.Sequences - 1)
-	must.OK(t, live(t, disk, older, func(c *client) { c.must(t, "XGROUP CREATE s g 0 MKSTREAM") }))
-	p := start(t, disk, inPartitions(3))
+	must.OK(t, live(t, disk, older, func(c *servertest.Client) { c.Must(t, "XGROUP CREATE s g 0 MKSTREAM") }))
+	p := start(t, disk, servertest.InPartitions(3))
 	c := dial(t, p)
 	for _, unit := range unitsWithoutBlock {
 		wantSharedRounds(t, c, p, unit)
 	}
-	c.wantReplies(t, "RPUSH l a b; BLPOP l 0; BLPOP l 0; LLEN l", "[2 [l a] [l b] 0]")
+	c.WantReplies(t, "RPUSH l a b; BLPOP l 0; BLPOP l 0; LLEN l", "[2 [l a] [l b] 0]")
 	must.OK(t, p.stop(t))
-	must.OK(t, live(t, disk, older, func(c *client) { c.wantReplies(t, "XLEN s", "[400]") }))
+	must.OK(t, live(t, disk, older, func(c *servertest.Client) { c.WantReplies(t, "XLEN s", "[400]") }))
 }
 
 func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
 	const entries = 60_000
 	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
 		for _, create := range []string{"PING", "XQ.TOPIC s SHARDS 1"} {
-			must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *client) {
-				c.exchange(t, create, "XGROUP CREATE s g 0 MKSTREAM", "XQ.SET s GROUP g FILTER f wanted")
+			must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *servertest.Client) {
+				c.Exchange(t, create, "XGROUP CREATE s g 0 MKSTREAM", "XQ.SET s GROUP g FILTER f wanted")
 				for range entries / 1000 {
-					c.exchange(t, slices.Repeat([]string{"XADD s * f v"}, 1000)...)
+					c.Exchange(t, slices.Repeat([]string{"XADD s * f v"}, 1000)...)
 				}
-				c.must(t, "XGROUP SETID s g 0")
-				replies := c.exchange(t, linesOf("MULTI; XADD s * f wanted; EXEC; XREADGROUP GROUP g c STREAMS s >; XADD s * f v")...)
+				c.Must(t, "XGROUP SETID s g 0")
+				replies := c.Exchange(t, servertest.LinesOf("MULTI; XADD s * f wanted; EXEC; XREADGROUP GROUP g c STREAMS s >; XADD s * f v")...)
 				if !strings.Contains(fmt.Sprint(replies[3]), "wanted") {
 					t.Errorf("level %d, %s: got %v, want the entry", level, create, replies[3])
 				}
-				wantReply(t, c.must(t, "XLEN s"), fmt.Sprint(entries+2))
+				wantReply(t, c.Must(t, "XLEN s"), fmt.Sprint(entries+2))
 			}))
 		}
 	}
@@ -145,27 +136,27 @@ func TestNothingRunsBeforeABlockedCommandIsAnswered(t *testing.T) {
 		"XREADGROUP GROUP g c BLOCK 0 STREAMS t >": "XADD t * f v",
 	} {
 		t.Run(blocks, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
+			servertest.InVirtualTime(t, func(t *testing.T) {
 				cluster := newClockCluster(t, 3)
 				cluster.configure = onePartition
 				cluster.start()
 				n, other := cluster.nodes[1], cluster.nodes[2]
-				other.exchange(t, "XGROUP CREATE s g 0 MKSTREAM", "XQ.TOPIC t SHARDS 2", "XGROUP CREATE t g 0")
+				other.Exchange(t, "XGROUP CREATE s g 0 MKSTREAM", "XQ.TOPIC t SHARDS 2", "XGROUP CREATE t g 0")
 				for round := range 2 { // the node knows the topic only in the second
-					must.OK(t, n.send("MULTI", "INCR n", "EXEC", blocks, "INCR n", "MULTI", "INCR n", "EXEC"))
-					wantReply(t, n.replies(t, 3)[2], fmt.Sprint([]int{3*round + 1}))
+					must.OK(t, n.SendLines("MULTI", "INCR n", "EXEC", blocks, "INCR n", "MULTI", "INCR n", "EXEC"))
+					wantReply(t, n.Replies(t, 3)[2], fmt.Sprint([]int{3*round + 1}))
 					n.blocked(t, 1)
-					other.wantReplies(t, "GET n", fmt.Sprint([]int{3*round + 1}))
-					other.must(t, feeds)
-					wantReply(t, n.replies(t, 5)[1:], fmt.Sprintf("[%d OK QUEUED [%d]]", 3*round+2, 3*round+3))
+					other.WantReplies(t, "GET n", fmt.Sprint([]int{3*round + 1}))
+					other.Must(t, feeds)
+					wantReply(t, n.Replies(t, 5)[1:], fmt.Sprintf("[%d OK QUEUED [%d]]", 3*round+2, 3*round+3))
 				}
-				state := fmt.Sprint(n.exchange(t, "GET n", "DEBUG DIGEST"))
+				state := fmt.Sprint(n.Exchange(t, "GET n", "DEBUG DIGEST"))
 				for _, replica := range cluster.nodes {
-					replica.wantReplies(t, "GET n; DEBUG DIGEST", state)
+					replica.WantReplies(t, "GET n; DEBUG DIGEST", state)
 				}
 				cluster.crash()
 				cluster.start()
-				cluster.nodes[0].wantReplies(t, "GET n", "[6]")
+				cluster.nodes[0].WantReplies(t, "GET n", "[6]")
 			})
 		})
 	}
@@ -174,25 +165,25 @@ func TestNothingRunsBeforeABlockedCommandIsAnswered(t *testing.T) {
 func TestCommandsAfterABlockedOneAreCheckedAndCountedWhenTheyRun(t *testing.T) {
 	p := start(t, newDisk())
 	c, admin := dial(t, p), dial(t, p)
-	admin.must(t, "ACL SETUSER ann on >pw ~* +@all")
-	c.exchange(t, "AUTH ann pw", "CLIENT SETNAME worker", "RPUSH l a")
-	must.OK(t, c.send("BLPOP l 0", "BLPOP l 0", "INCR n", "CLIENT SETNAME other"))
+	admin.Must(t, "ACL SETUSER ann on >pw ~* +@all")
+	c.Exchange(t, "AUTH ann pw", "CLIENT SETNAME worker", "RPUSH l a")
+	must.OK(t, c.SendLines("BLPOP l 0", "BLPOP l 0", "INCR n", "CLIENT SETNAME other"))
 	p.blocked(t, 1)
-	if list := fmt.Sprint(admin.must(t, "CLIENT LIST")); !strings.Contains(list, "name=worker") || !strings.Contains(list, "cmd=blpop") {
+	if list := fmt.Sprint(admin.Must(t, "CLIENT LIST")); !strings.Contains(list, "name=worker") || !strings.Contains(list, "cmd=blpop") {
 		t.Errorf("CLIENT LIST does not show the blocked worker:\n%s", list)
 	}
-	if info := fmt.Sprint(admin.must(t, "INFO commandstats")); !strings.Contains(info, "blpop:calls=2,") || strings.Contains(info, "incr:") {
+	if info := fmt.Sprint(admin.Must(t, "INFO commandstats")); !strings.Contains(info, "blpop:calls=2,") || strings.Contains(info, "incr:") {
 		t.Errorf("want two calls of BLPOP and none of INCR:\n%s", info)
 	}
-	admin.exchange(t, "ACL SETUSER ann -incr", "RPUSH l b")
-	wantReply(t, c.replies(t, 4), "[[l a] [l b] NOPERM User ann has no permissions to run the 'incr' command OK]")
+	admin.Exchange(t, "ACL SETUSER ann -incr", "RPUSH l b")
+	wantReply(t, c.Replies(t, 4), "[[l a] [l b] NOPERM User ann has no permissions to run the 'incr' command OK]")
 }
 
 // blockOn sends each command on a connection of its own, and waits until it blocks.
-func blockOn(t *testing.T, p *process, commands ...string) (waiters []*client) {
+func blockOn(t *testing.T, p *process, commands ...string) (waiters []*servertest.Client) {
 	for i, command := range commands {
 		waiters = append(waiters, dial(t, p))
-		must.OK(t, waiters[i].send(command))
+		must.OK(t, waiters[i].SendLines(command))
 		p.blocked(t, i+1)
 	}
 	return waiters
@@ -204,8 +195,8 @@ func TestBlockedClientIsServedBeforeALaterCommandOfThePipeline(t *testing.T) {
 	const noGroup = "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option"
 	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
 		disk := newDisk()
-		must.OK(t, live(t, disk, commandstest.TableAt(level), func(*client) {}))
-		p := start(t, disk, inPartitions(3))
+		must.OK(t, live(t, disk, commandstest.TableAt(level), func(*servertest.Client) {}))
+		p := start(t, disk, servertest.InPartitions(3))
 		c := dial(t, p)
 		for _, row := range []struct{ blocked, pipeline, replies, served string }{
 			{"BLPOP l 0", push + "LPOP l", "[1] <nil>", "[l a]"},
@@ -224,9 +215,9 @@ func TestBlockedClientIsServedBeforeALaterCommandOfThePipeline(t *testing.T) {
 			{readGroup, add + "XADD s MAXLEN 1 2-1 f v", "[1-1] 2-1", first},
 			{"XREAD BLOCK 0 STREAMS s $", add + "DEL s", "[1-1] 1", first},
 		} {
-			c.exchange(t, "DEL l s {l}full", "RPUSH {l}full a", "XGROUP CREATE s g 0 MKSTREAM")
-			waiters := blockOn(t, p, linesOf(row.blocked)...)
-			c.wantReplies(t, row.pipeline, "[OK QUEUED "+row.replies+"]")
+			c.Exchange(t, "DEL l s {l}full", "RPUSH {l}full a", "XGROUP CREATE s g 0 MKSTREAM")
+			waiters := blockOn(t, p, servertest.LinesOf(row.blocked)...)
+			c.WantReplies(t, row.pipeline, "[OK QUEUED "+row.replies+"]")
 			var served []any
 			for _, w := range waiters {
 				served = append(served, next(t, w))
@@ -240,7 +231,7 @@ func TestPipelineThatWakesClientsSharesItsSyncsAndReplaysAlike(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
 	c := dial(t, p)
-	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
+	c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
 	for unit, blocked := range map[string]string{
 		"MULTI; SADD queues l; LPUSH l x; EXEC; LLEN l":          "BRPOP l 0",
 		"MULTI; XADD s MAXLEN ~ 9000 * f v; EXPIRE s 9000; EXEC": "XREADGROUP GROUP g w BLOCK 0 STREAMS s >",
@@ -251,11 +242,11 @@ func TestPipelineThatWakesClientsSharesItsSyncsAndReplaysAlike(t *testing.T) {
 		p.blocked(t, 0)
 	}
 	waiters := blockOn(t, p, "BLPOP a 0", "BLPOP b 0", "BLPOP c 0")
-	must.OK(t, c.send(linesOf("MULTI; RPUSH a 1; EXEC; BLPOP a 0; RPUSH b 2; RPUSH c 3; INCR n")...))
+	must.OK(t, c.SendLines(servertest.LinesOf("MULTI; RPUSH a 1; EXEC; BLPOP a 0; RPUSH b 2; RPUSH c 3; INCR n")...))
 	wantReply(t, next(t, waiters[0]), "[a 1]")
 	p.blocked(t, 3)
-	dial(t, p).wantReplies(t, "GET n; RPUSH a 4", "[<nil> 1]")
-	wantReply(t, c.replies(t, 7), "[OK QUEUED [1] [a 4] 1 1 1]")
+	dial(t, p).WantReplies(t, "GET n; RPUSH a 4", "[<nil> 1]")
+	wantReply(t, c.Replies(t, 7), "[OK QUEUED [1] [a 4] 1 1 1]")
 	wantReply(t, []any{next(t, waiters[1]), next(t, waiters[2])}, "[[b 2] [c 3]]")
 	hash, _ := p.hash()
 	sameAfterReplay(t, disk, hash)
@@ -270,10 +261,10 @@ func TestWholePipelineOfALostClientRuns(t *testing.T) {
 		p := start(t, newDisk(), func(c *config.Config) { c.Listener, c.UnixSocket = listener, socket })
 		conn, err := net.Dial("unix", socket) // the server has all input once the write returns
 		must.OK(t, err)
-		must.OK(t, newClient(conn).send(slices.Repeat(linesOf("MULTI; INCR a; EXEC; INCR b"), 1000)...))
+		must.OK(t, servertest.NewClient(conn).SendLines(slices.Repeat(servertest.LinesOf("MULTI; INCR a; EXEC; INCR b"), 1000)...))
 		must.OK(t, conn.Close())
 		c := dial(t, p)
-		waittest.Until(t, "all commands have run", func() bool { return fmt.Sprint(c.must(t, "MGET a b")) == "[1000 1000]" })
+		waittest.Until(t, "all commands have run", func() bool { return fmt.Sprint(c.Must(t, "MGET a b")) == "[1000 1000]" })
 	}
 }
 
@@ -283,32 +274,32 @@ func TestWritesAfterTheBlockedCommandOfALostClientDoNotRun(t *testing.T) {
 	for _, listener := range []config.Listener{config.ListenerAuto, config.ListenerRedcon} {
 		p := start(t, newDisk(), onePartition, func(c *config.Config) { c.Listener = listener })
 		admin := dial(t, p)
-		admin.exchange(t, "XGROUP CREATE s g 0 MKSTREAM", "XADD q 1-1 f v", "XGROUP CREATE q g 0", "XQ.SET q GROUP g ACKWAIT 9000", "SET n 0")
+		admin.Exchange(t, "XGROUP CREATE s g 0 MKSTREAM", "XADD q 1-1 f v", "XGROUP CREATE q g 0", "XQ.SET q GROUP g ACKWAIT 9000", "SET n 0")
 		for _, blocks := range []string{"BLPOP l 0", "BLMOVE l m LEFT LEFT 0", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "XQ.JOB q g 1-1 BLOCK 0"} {
 			c := blockOn(t, p, blocks)[0]
-			must.OK(t, c.send(linesOf("GET n; INCR n; MULTI; INCR n; EXEC; PUBLISH done 1")...))
+			must.OK(t, c.SendLines(servertest.LinesOf("GET n; INCR n; MULTI; INCR n; EXEC; PUBLISH done 1")...))
 			must.OK(t, c.Conn.Conn.(*net.TCPConn).CloseWrite())
-			wantReply(t, c.replies(t, 7), fmt.Sprintf("[<nil> 0 %s OK %[1]s %s %[1]s]", notRun, aborted))
+			wantReply(t, c.Replies(t, 7), fmt.Sprintf("[<nil> 0 %s OK %[1]s %s %[1]s]", notRun, aborted))
 
 			c = blockOn(t, p, blocks)[0]
-			must.OK(t, c.send("INCR n"))
+			must.OK(t, c.SendLines("INCR n"))
 			must.OK(t, c.Close())
 			waittest.Until(t, "the connection is closed", func() bool { return p.front.Clients() == 1 })
-			admin.wantReplies(t, "GET n", "[0]")
+			admin.WantReplies(t, "GET n", "[0]")
 		}
 	}
 }
 
 func TestConnectionClosesAfterAPipelineWithColdReads(t *testing.T) {
 	c := dial(t, start(t, newDisk(), onePartition))
-	addEntries(t, c, "s", 1, 2000)
-	c.exchange(t, "DEBUG PACK", "SAVE")
+	servertest.AddEntries(t, c, "s", 1, 2000)
+	c.Exchange(t, "DEBUG PACK", "SAVE")
 	var lines []string
 	for i := range pipelineUnits {
 		lines = append(lines, "MULTI", "INCR n", "EXEC", fmt.Sprintf("XRANGE s %d + COUNT 1", 20*i))
 	}
-	must.OK(t, firstError(c.exchange(t, append(lines, "QUIT")...)))
-	if _, err := c.receive(); err != io.EOF {
+	must.OK(t, firstError(c.Exchange(t, append(lines, "QUIT")...)))
+	if _, err := c.Next(); err != io.EOF {
 		t.Errorf("got %v after QUIT, want the end of the connection", err)
 	}
 }
@@ -318,12 +309,12 @@ func TestTransactionOnAnUnknownTopicIsNotOvertaken(t *testing.T) {
 		"MULTI; XADD t * f v; SET k first; EXEC; SET k second; GET k": "[OK second]",
 		"MULTI; XLEN t; GET k; EXEC; SET k second; PING":              "[OK PONG]",
 	} {
-		inVirtualTime(t, func(t *testing.T) {
+		servertest.InVirtualTime(t, func(t *testing.T) {
 			cluster := newClockCluster(t, 3)
 			cluster.configure = onePartition
 			cluster.start()
-			cluster.nodes[0].must(t, "XQ.TOPIC t SHARDS 1")
-			replies := cluster.nodes[1].exchange(t, linesOf(pipeline)...)
+			cluster.nodes[0].Must(t, "XQ.TOPIC t SHARDS 1")
+			replies := cluster.nodes[1].Exchange(t, servertest.LinesOf(pipeline)...)
 			if err := firstError(replies); err != nil || strings.Contains(fmt.Sprint(replies[3]), "second") {
 				t.Errorf("%s: got %v", pipeline, replies)
 			}
@@ -333,16 +324,16 @@ func TestTransactionOnAnUnknownTopicIsNotOvertaken(t *testing.T) {
 }
 
 func TestCommandForAnotherPartitionWaitsForATransaction(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(2))
+	p := start(t, newDisk(), servertest.InPartitions(2))
 	c, other := dial(t, p), dial(t, p)
-	must.OK(t, c.send("MULTI", "SET a 1", "EXEC", "BLPOP {a}l 0", "SET b 1"))
+	must.OK(t, c.SendLines("MULTI", "SET a 1", "EXEC", "BLPOP {a}l 0", "SET b 1"))
 	p.blocked(t, 1)
-	other.wantReplies(t, "GET a; GET b; RPUSH {a}l x", "[1 <nil> 1]")
-	wantReply(t, c.replies(t, 5), "[OK QUEUED [OK] [{a}l x] OK]")
+	other.WantReplies(t, "GET a; GET b; RPUSH {a}l x", "[1 <nil> 1]")
+	wantReply(t, c.Replies(t, 5), "[OK QUEUED [OK] [{a}l x] OK]")
 }
 
 func TestErrorInAPipelineAffectsOnlyItsOwnUnit(t *testing.T) {
-	c := dial(t, start(t, newDisk(), inPartitions(2)))
+	c := dial(t, start(t, newDisk(), servertest.InPartitions(2)))
 	const tx, done = "MULTI; INCR a; EXEC; ", "OK QUEUED"
 	for unit, want := range map[string]string{
 		"MULTI; SELECT 1; INCR; EXEC": "EXECABORT",
@@ -352,8 +343,8 @@ func TestErrorInAPipelineAffectsOnlyItsOwnUnit(t *testing.T) {
 		"BLPOP a 0":                   "WRONGTYPE",
 		"EXEC":                        "ERR EXEC without MULTI",
 	} {
-		c.must(t, "DEL a")
-		got := fmt.Sprint(c.exchange(t, linesOf(tx+tx+unit+"; "+tx+"GET a")...))
+		c.Must(t, "DEL a")
+		got := fmt.Sprint(c.Exchange(t, servertest.LinesOf(tx+tx+unit+"; "+tx+"GET a")...))
 		if !strings.HasPrefix(got, "["+done+" [1] "+done+" [2] ") || !strings.Contains(got, want) || !strings.HasSuffix(got, done+" [3] 3]") {
 			t.Errorf("%s: got %s, want %s between the counts 2 and 3", unit, got, want)
 		}
@@ -367,8 +358,8 @@ func TestPipelineIsAnsweredUpToTheEndOfItsInput(t *testing.T) {
 			_, err := c.Write([]byte("MULTI\r\nRPUSH l a\r\nEXEC\r\nBLPOP l 0\r\nINCR n\r\n" + rest))
 			must.OK(t, err)
 			must.OK(t, c.Conn.Conn.(*net.TCPConn).CloseWrite())
-			wantReply(t, c.replies(t, 5), "[OK QUEUED [1] [l a] 1]")
-			if reply, _ := c.receive(); reply != nil && fmt.Sprint(reply) != want || reply == nil && want != "" {
+			wantReply(t, c.Replies(t, 5), "[OK QUEUED [1] [l a] 1]")
+			if reply, _ := c.Next(); reply != nil && fmt.Sprint(reply) != want || reply == nil && want != "" {
 				t.Errorf("%s: got %v after the replies, want %q", listener, reply, want)
 			}
 		}
@@ -377,10 +368,10 @@ func TestPipelineIsAnsweredUpToTheEndOfItsInput(t *testing.T) {
 
 func TestLongReadInAPipelineSeesOnlyEarlierWrites(t *testing.T) {
 	c := dial(t, start(t, newDisk()))
-	addEntries(t, c, "s", 1, 5000)
+	servertest.AddEntries(t, c, "s", 1, 5000)
 	value := strings.Repeat("v", 2<<20)
-	c.must(t, "XADD s 6000-1 f "+value)
-	replies := c.exchange(t, linesOf("MULTI; XADD s 7000-1 f v; EXEC; XRANGE s - +; XREAD BLOCK 0 STREAMS s 5999; DEL s; XLEN s")...)
+	c.Must(t, "XADD s 6000-1 f "+value)
+	replies := c.Exchange(t, servertest.LinesOf("MULTI; XADD s 7000-1 f v; EXEC; XRANGE s - +; XREAD BLOCK 0 STREAMS s 5999; DEL s; XLEN s")...)
 	if n := len(replies[3].([]any)); n != 5002 {
 		t.Errorf("XRANGE returned %d entries, want 5002", n)
 	}
@@ -391,18 +382,18 @@ func TestLongReadInAPipelineSeesOnlyEarlierWrites(t *testing.T) {
 
 func TestInvalidationFollowsTheReplyOfAPipelinedRead(t *testing.T) {
 	c := dial(t, start(t, newDisk()))
-	c.exchange(t, "HELLO 3", "CLIENT TRACKING ON OPTIN", "MSET a 1 b 1")
+	c.Exchange(t, "HELLO 3", "CLIENT TRACKING ON OPTIN", "MSET a 1 b 1")
 	pipeline := "MULTI; GET b; EXEC; CLIENT CACHING YES; MULTI; GET a; EXEC; GET b; SET b 2; SET a 2"
-	must.OK(t, c.send(linesOf(pipeline)...))
-	wantReply(t, c.replies(t, 11), "[OK QUEUED [1] OK OK QUEUED [1] [invalidate [a]] 1 OK OK]")
+	must.OK(t, c.SendLines(servertest.LinesOf(pipeline)...))
+	wantReply(t, c.Replies(t, 11), "[OK QUEUED [1] OK OK QUEUED [1] [invalidate [a]] 1 OK OK]")
 }
 
 func TestPauseHoldsTheWritesOfAPipeline(t *testing.T) {
 	p := start(t, newDisk())
 	c, admin := dial(t, p), dial(t, p)
-	admin.must(t, "CLIENT PAUSE 600000 WRITE")
-	must.OK(t, c.send(linesOf("DBSIZE; MULTI; GET a; EXEC; GET a; SET a 1")...))
+	admin.Must(t, "CLIENT PAUSE 600000 WRITE")
+	must.OK(t, c.SendLines(servertest.LinesOf("DBSIZE; MULTI; GET a; EXEC; GET a; SET a 1")...))
 	waittest.Until(t, "the write is postponed", func() bool { return p.front.Postponed() == 1 })
-	admin.wantReplies(t, "GET a; CLIENT UNPAUSE", "[<nil> OK]")
-	wantReply(t, c.replies(t, 6), "[0 OK QUEUED [<nil>] <nil> OK]")
+	admin.WantReplies(t, "GET a; CLIENT UNPAUSE", "[<nil> OK]")
+	wantReply(t, c.Replies(t, 6), "[0 OK QUEUED [<nil>] <nil> OK]")
 }

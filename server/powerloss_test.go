@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -35,7 +36,7 @@ func newOrdeal(t *testing.T, rng *rand.Rand, mode config.Fsync) *ordeal {
 
 func (o *ordeal) settings(c *config.Config) {
 	c.Fsync = o.mode
-	byHand(c)
+	servertest.ByHand(c)
 	c.StreamNodeMaxEntries = 2
 }
 
@@ -45,9 +46,9 @@ func (o *ordeal) live(disk *vfs.Mem, steps int, picture func(*vfs.Mem) *vfs.Mem)
 	o.t.Helper()
 	fz := newFreezer(steps)
 	dead := new(atomic.Bool)
-	p := launch(o.t, vfs.WithFaults(disk, fz.hook), testConfig(o.settings))
+	p := launch(o.t, vfs.WithFaults(disk, fz.hook), servertest.Config(o.settings))
 	var wg sync.WaitGroup
-	var clients []*client
+	var clients []*servertest.Client
 	select {
 	case <-p.Ready:
 		for _, w := range o.workers {
@@ -164,7 +165,7 @@ func TestPowerLossLosesNoPack(t *testing.T) {
 // dieStarting starts a node on disk that loses its power during the start.
 func (o *ordeal) dieStarting(disk *vfs.Mem) *vfs.Mem {
 	fz := newFreezer(o.rng.IntN(16))
-	p := launch(o.t, vfs.WithFaults(disk, fz.hook), testConfig(o.settings))
+	p := launch(o.t, vfs.WithFaults(disk, fz.hook), servertest.Config(o.settings))
 	select {
 	case <-fz.reached:
 	case <-p.Done:

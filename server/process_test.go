@@ -7,22 +7,18 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"net"
 	"os"
-	"runtime"
 	"runtime/debug"
-	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
-	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -67,30 +63,12 @@ func seeds(t *testing.T, try func(t *testing.T, rng *rand.Rand)) {
 	}
 }
 
-// inVirtualTime runs a cluster in a bubble, on one thread as the race detector requires (see
-// suite.Serialize). The test must not be parallel.
-func inVirtualTime(t *testing.T, test func(*testing.T)) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	synctest.Test(t, test)
-}
-
 var discard = slog.New(slog.DiscardHandler)
 
 const patience = waittest.Patience
 
-const dataDir = "/data"
-
 // newDisk is an empty disk with the directory that holds the data directory.
 func newDisk() *vfs.Mem { return vfs.NewMem() }
-
-func testConfig(change ...func(*config.Config)) *config.Config {
-	c := config.Default()
-	c.Dir, c.Addr, c.HTTPAddr, c.LogSegmentBytes = dataDir, "127.0.0.1:0", "", 256<<10
-	for _, f := range change {
-		f(c)
-	}
-	return c
-}
 
 func fsync(mode config.Fsync) func(*config.Config) {
 	return func(c *config.Config) { c.Fsync = mode }
@@ -105,20 +83,16 @@ type process struct {
 
 // launch opens a node and runs it, without waiting.
 func launch(t testing.TB, fs vfs.FS, c *config.Config) *process {
-	return launchHeard(t, fs, c, new(heard))
+	return launchHeard(t, fs, c, new(servertest.Log))
 }
 
 // launchHeard is launch for a test that reads the node's log.
-func launchHeard(t testing.TB, fs vfs.FS, c *config.Config, log *heard) *process {
+func launchHeard(t testing.TB, fs vfs.FS, c *config.Config, log *servertest.Log) *process {
 	return launchWith(t, Outside{FS: fs}, c, log)
 }
 
-func launchWith(t testing.TB, o Outside, c *config.Config, log *heard) *process {
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("the log of a node:\n%s", log.end())
-		}
-	})
+func launchWith(t testing.TB, o Outside, c *config.Config, log *servertest.Log) *process {
+	log.PrintOnFailure(t)
 	return run(t, func() (*Node, error) {
 		return OpenOn(context.Background(), o, c, slog.New(slog.NewTextHandler(log, nil)))
 	})
@@ -143,7 +117,7 @@ func run(t testing.TB, open func() (*Node, error)) *process {
 // start is launch, and waits until the node is ready.
 func start(t testing.TB, fs vfs.FS, change ...func(*config.Config)) *process {
 	t.Helper()
-	return launch(t, fs, testConfig(change...)).awaitReady(t)
+	return launch(t, fs, servertest.Config(change...)).awaitReady(t)
 }
 
 func (p *process) awaitReady(t testing.TB) *process {
@@ -164,62 +138,9 @@ func (p *process) hash() (hash, index uint64) {
 // applied counts the log entries that the states hold.
 func (p *process) applied() uint64 { return p.collector.Stats(stats.OfPartitions).Total().Applied }
 
-// client is a plain connection, without pool or retries.
-type client struct{ *resptest.Conn }
-
-func dial(t testing.TB, p *process) *client {
+func dial(t testing.TB, p *process) *servertest.Client {
 	t.Helper()
-	conn, err := net.Dial("tcp", p.addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { conn.Close() })
-	return newClient(conn)
-}
-
-func newClient(conn net.Conn) *client { return &client{resptest.NewConn(conn)} }
-
-// send writes commands in one piece; words are separated by blanks.
-func (cl *client) send(commands ...string) error {
-	var all [][]string
-	for _, command := range commands {
-		all = append(all, strings.Fields(command))
-	}
-	return cl.Send(all...)
-}
-
-// errReply is an error reply.
-type errReply = resptest.Error
-
-// receive reads a reply of RESP2: string, int64, []any, nil or errReply.
-func (cl *client) receive() (any, error) {
-	if err := cl.SetReadDeadline(time.Now().Add(patience)); err != nil {
-		return nil, err
-	}
-	return cl.Receive()
-}
-
-// do runs one command. It returns an error reply as a value.
-func (cl *client) do(t testing.TB, command string) any {
-	t.Helper()
-	if err := cl.send(command); err != nil {
-		t.Fatalf("%s: %v", command, err)
-	}
-	v, err := cl.receive()
-	if err != nil {
-		t.Fatalf("%s: %v", command, err)
-	}
-	return v
-}
-
-// must runs a command that has to succeed at the first attempt.
-func (cl *client) must(t testing.TB, command string) any {
-	t.Helper()
-	v := cl.do(t, command)
-	if err, bad := v.(errReply); bad {
-		t.Fatalf("%s: %v", command, err)
-	}
-	return v
+	return servertest.Dial(t, p.addr)
 }
 
 // blocked waits until that many clients are blocked.

@@ -6,7 +6,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // strangers is a listener on this machine. While far is set, its clients seem to come from another
@@ -32,17 +34,17 @@ func (s strangers) Accept() (net.Conn, error) {
 }
 
 // serveStrangers runs a node whose clients seem to come from another machine while far is set.
-func serveStrangers(t *testing.T, far *atomic.Bool, change func(*config.Config), use func(dial func() *client)) {
+func serveStrangers(t *testing.T, far *atomic.Bool, change func(*config.Config), use func(dial func() *servertest.Client)) {
 	t.Helper()
 	listen := func(addr string) (net.Listener, error) {
 		l, err := net.Listen("tcp", addr)
 		return strangers{l, far}, err
 	}
-	c := testConfig(func(c *config.Config) { c.Listener = config.ListenerRedcon }, change)
+	c := servertest.Config(func(c *config.Config) { c.Listener = config.ListenerRedcon }, change)
 	p := run(t, func() (*Node, error) {
 		return OpenOn(t.Context(), Outside{FS: newDisk(), Listen: listen}, c, discard)
 	}).awaitReady(t)
-	use(func() *client { return dial(t, p) })
+	use(func() *servertest.Client { return dial(t, p) })
 	if err := p.stop(t); err != nil {
 		t.Error(err)
 	}
@@ -53,33 +55,33 @@ func serveStrangers(t *testing.T, far *atomic.Bool, change func(*config.Config),
 func TestProtectedMode(t *testing.T) {
 	t.Parallel()
 	var far atomic.Bool
-	serveStrangers(t, &far, func(*config.Config) {}, func(dial func() *client) {
+	serveStrangers(t, &far, func(*config.Config) {}, func(dial func() *servertest.Client) {
 		near := dial()
-		near.must(t, "PING")
+		near.Must(t, "PING")
 		far.Store(true)
-		if got, err := dial().receive(); err != nil || !strings.HasPrefix(got.(errReply).Error(), "DENIED ") {
+		if got, err := dial().Next(); err != nil || !strings.HasPrefix(got.(resptest.Error).Error(), "DENIED ") {
 			t.Errorf("a stranger got %v, %v", got, err)
 		}
-		near.must(t, "CONFIG SET requirepass pw")
+		near.Must(t, "CONFIG SET requirepass pw")
 		remote := dial()
-		if got, _ := remote.do(t, "PING").(errReply); !strings.HasPrefix(string(got), "NOAUTH") {
+		if got, _ := remote.Do(t, "PING").(resptest.Error); !strings.HasPrefix(string(got), "NOAUTH") {
 			t.Errorf("a stranger without the password got %v", got)
 		}
-		remote.must(t, "AUTH pw")
-		remote.must(t, "PING")
+		remote.Must(t, "AUTH pw")
+		remote.Must(t, "PING")
 	})
-	serveStrangers(t, &far, func(c *config.Config) { c.ProtectedMode = false }, func(dial func() *client) {
-		dial().must(t, "PING")
+	serveStrangers(t, &far, func(c *config.Config) { c.ProtectedMode = false }, func(dial func() *servertest.Client) {
+		dial().Must(t, "PING")
 	})
 }
 
 func TestDebugForThisMachineOnly(t *testing.T) {
 	t.Parallel()
 	var far atomic.Bool
-	serveStrangers(t, &far, func(c *config.Config) { c.ProtectedMode, c.EnableDebugCommand = false, config.DebugLocal }, func(dial func() *client) {
-		dial().must(t, "DEBUG SLEEP 0")
+	serveStrangers(t, &far, func(c *config.Config) { c.ProtectedMode, c.EnableDebugCommand = false, config.DebugLocal }, func(dial func() *servertest.Client) {
+		dial().Must(t, "DEBUG SLEEP 0")
 		far.Store(true)
-		if got, _ := dial().do(t, "DEBUG SLEEP 0").(errReply); !strings.HasPrefix(string(got), "ERR DEBUG command not allowed") {
+		if got, _ := dial().Do(t, "DEBUG SLEEP 0").(resptest.Error); !strings.HasPrefix(string(got), "ERR DEBUG command not allowed") {
 			t.Errorf("from another machine: %v", got)
 		}
 	})

@@ -13,7 +13,7 @@ import (
 func TestRebuildBesideChanges(t *testing.T) {
 	p := start(t, newDisk())
 	writer, reader, other := dial(t, p), dial(t, p), dial(t, p)
-	must.OK(t, reader.send("XREAD BLOCK 0 STREAMS s $"))
+	must.OK(t, reader.SendLines("XREAD BLOCK 0 STREAMS s $"))
 	p.blocked(t, 1)
 	const rebuilds = 20
 	done := make(chan error, 1)
@@ -28,8 +28,8 @@ func TestRebuildBesideChanges(t *testing.T) {
 	}()
 	written := 0
 	for rebuilding := true; rebuilding; written++ {
-		writer.must(t, fmt.Sprintf("SET k:%d v PX 100000", written))
-		other.must(t, fmt.Sprintf("GET k:%d", written))
+		writer.Must(t, fmt.Sprintf("SET k:%d v PX 100000", written))
+		other.Must(t, fmt.Sprintf("GET k:%d", written))
 		select {
 		case err := <-done:
 			must.OK(t, err)
@@ -37,11 +37,11 @@ func TestRebuildBesideChanges(t *testing.T) {
 		default:
 		}
 	}
-	if n := writer.must(t, "DBSIZE"); n != int64(written) {
+	if n := writer.Must(t, "DBSIZE"); n != int64(written) {
 		t.Errorf("%v keys, want %d", n, written)
 	}
-	writer.must(t, "XADD s 1-1 f v")
-	if got, err := reader.receive(); err != nil || fmt.Sprint(got) != "[[s [[1-1 [f v]]]]]" {
+	writer.Must(t, "XADD s 1-1 f v")
+	if got, err := reader.Next(); err != nil || fmt.Sprint(got) != "[[s [[1-1 [f v]]]]]" {
 		t.Errorf("the reader got %v, %v", got, err)
 	}
 	if err := p.stop(t); err != nil {

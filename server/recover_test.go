@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -24,7 +25,7 @@ const newDir = "/new"
 // recoverOn recovers on a machine from which no other can be reached.
 func recoverOn(t *testing.T, fs vfs.FS, to string, from ...string) (*Recovery, error) {
 	unreachable := func(context.Context, string) (net.Conn, error) { return nil, errors.New("unreachable") }
-	return Recover(t.Context(), Outside{FS: fs, Dial: unreachable}, testConfig(), from, to, discard)
+	return Recover(t.Context(), Outside{FS: fs, Dial: unreachable}, servertest.Config(), from, to, discard)
 }
 
 func recovered(t *testing.T, fs vfs.FS, from ...string) *Recovery {
@@ -53,29 +54,29 @@ func TestRecoverGivesTheSameState(t *testing.T) {
 			disk := newDisk()
 			p := start(t, disk, func(c *config.Config) { c.Partitions = partitions })
 			c := dial(t, p)
-			c.must(t, "ACL SETUSER bob on >pw ~* +@all")
+			c.Must(t, "ACL SETUSER bob on >pw ~* +@all")
 			changeAtRandom(t, c, rand.New(rand.NewPCG(first, 1)), 800)
 			must.OK(t, p.Snapshot())
 			changeAtRandom(t, c, rand.New(rand.NewPCG(first, 2)), 800)
 			must.OK(t, p.stop(t))
-			want, before := p.hashes(), contentsOf(t, disk, dataDir)
+			want, before := p.hashes(), contentsOf(t, disk, servertest.DataDir)
 			r := recovered(t, vfs.WithFaults(disk, func(op vfs.Op) error {
-				if op.Kind.Changes() && (strings.HasPrefix(op.Path, dataDir) || strings.HasPrefix(op.To, dataDir)) {
+				if op.Kind.Changes() && (strings.HasPrefix(op.Path, servertest.DataDir) || strings.HasPrefix(op.To, servertest.DataDir)) {
 					t.Errorf("the old directory is changed: %v", op)
 				}
 				return nil
-			}), dataDir)
+			}), servertest.DataDir)
 			if got := hashesIn(t, disk, newDir, partitions); fmt.Sprint(got) != fmt.Sprint(want) {
 				t.Errorf("the states have the hashes %x, want %x", got, want)
 			}
-			if after := contentsOf(t, disk, dataDir); fmt.Sprint(after) != fmt.Sprint(before) {
+			if after := contentsOf(t, disk, servertest.DataDir); fmt.Sprint(after) != fmt.Sprint(before) {
 				t.Error("files of the old directory have changed")
 			}
 			again := start(t, disk, func(c *config.Config) { c.Dir = newDir })
 			if again.disk.DataDir.Node().ClusterID != r.Cluster || r.Cluster == p.disk.DataDir.Node().ClusterID || again.disk.DataDir.Node().ID == p.disk.DataDir.Node().ID {
 				t.Errorf("node %+v was %+v, said to be of cluster %s", again.disk.DataDir.Node(), p.disk.DataDir.Node(), r.Cluster)
 			}
-			dial(t, again).must(t, "AUTH bob pw")
+			dial(t, again).Must(t, "AUTH bob pw")
 		})
 	}
 }
@@ -87,19 +88,19 @@ func TestRecoverTakesTheNewestLog(t *testing.T) {
 	nodes, disks := threeNodes(t)
 	c := dial(t, nodes[0])
 	for _, key := range "abcd" {
-		c.must(t, fmt.Sprintf("SET %c first", key))
+		c.Must(t, fmt.Sprintf("SET %c first", key))
 	}
 	must.OK(t, nodes[2].stop(t))
 	for _, key := range "abcd" {
-		c.must(t, fmt.Sprintf("SET %c second", key))
+		c.Must(t, fmt.Sprintf("SET %c second", key))
 	}
 	for _, p := range []*process{nodes[1], nodes[0]} {
 		must.OK(t, p.stop(t))
 	}
 	disk := newDisk()
 	for i, from := range disks {
-		for path, text := range contentsOf(t, from, dataDir) {
-			path = fmt.Sprint("/old", i, strings.TrimPrefix(path, dataDir))
+		for path, text := range contentsOf(t, from, servertest.DataDir) {
+			path = fmt.Sprint("/old", i, strings.TrimPrefix(path, servertest.DataDir))
 			must.OK(t, disk.MkdirAll(filepath.Dir(path), 0o700))
 			f, err := disk.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 			must.OK(t, err)
@@ -140,11 +141,11 @@ func TestRecoverRefusesWhileNothingIsLost(t *testing.T) {
 				}
 				return new(net.Dialer).DialContext(ctx, "tcp", addr)
 			}
-			_, err := Recover(t.Context(), Outside{FS: disks[2], Dial: reachesLast}, testConfig(clustered(nil), secure), []string{dataDir}, newDir, discard)
-			if err == nil || !strings.Contains(err.Error(), "recovery is not needed: the cluster can still reach a quorum with "+last+". Start the node on its old data directory "+dataDir) {
+			_, err := Recover(t.Context(), Outside{FS: disks[2], Dial: reachesLast}, servertest.Config(clustered(nil), secure), []string{servertest.DataDir}, newDir, discard)
+			if err == nil || !strings.Contains(err.Error(), "recovery is not needed: the cluster can still reach a quorum with "+last+". Start the node on its old data directory "+servertest.DataDir) {
 				t.Errorf("with a majority: %v", err)
 			}
-			recovered(t, disks[2], dataDir)
+			recovered(t, disks[2], servertest.DataDir)
 		})
 	}
 }

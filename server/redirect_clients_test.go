@@ -40,7 +40,7 @@ func (p *pair) lead(epoch uint64, first, second commands.NodeID) {
 }
 
 // keys counts the keys of a node.
-func (p *process) keys(t *testing.T) int64 { return dial(t, p).must(t, "DBSIZE").(int64) }
+func (p *process) keys(t *testing.T) int64 { return dial(t, p).Must(t, "DBSIZE").(int64) }
 
 // work is what the test does with a client of a cluster: it uses keys in all slots, a pipeline, and
 // a stream with a group.

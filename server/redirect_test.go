@@ -12,8 +12,10 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // startMember runs a node that believes to be in the fake cluster. Its data is its own.
@@ -25,7 +27,7 @@ func startMember(t testing.TB, cluster *commandstest.Cluster, change ...func(*co
 			c.Routing = config.RoutingRedirect
 		}
 	})
-	n, err := OpenFS(newDisk(), testConfig(change...), discard)
+	n, err := OpenFS(newDisk(), servertest.Config(change...), discard)
 	must.OK(t, err)
 	n.cluster, cluster.Machine = cluster, n.partitions.All()[0].Machine
 	return run(t, func() (*Node, error) { return n, nil }).awaitReady(t)
@@ -39,9 +41,9 @@ func redirecting(topology *commands.Topology) *commandstest.Cluster {
 }
 
 const (
-	crossSlot = errReply("CROSSSLOT Keys in request don't hash to the same slot")
-	movedFoo  = errReply("MOVED 12182 127.0.0.1:7002")
-	aborted   = errReply("EXECABORT Transaction discarded because of previous errors.")
+	crossSlot = resptest.Error("CROSSSLOT Keys in request don't hash to the same slot")
+	movedFoo  = resptest.Error("MOVED 12182 127.0.0.1:7002")
+	aborted   = resptest.Error("EXECABORT Transaction discarded because of previous errors.")
 )
 
 // dialogue is a list of commands, each with its reply. All commands are sent at once.
@@ -54,9 +56,9 @@ func (d dialogue) play(t *testing.T, p *process) {
 	for i := 0; i < len(d); i += 2 {
 		lines = append(lines, d[i].(string))
 	}
-	must.OK(t, c.send(lines...))
+	must.OK(t, c.SendLines(lines...))
 	for i, line := range lines {
-		got, err := c.receive()
+		got, err := c.Next()
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
 		}
@@ -81,7 +83,7 @@ func TestRedirect(t *testing.T) {
 		{"a blocking read goes elsewhere at once", dialogue{"XREAD BLOCK 0 STREAMS foo $", movedFoo, "XREADGROUP GROUP g c BLOCK 0 STREAMS foo >", movedFoo}},
 		{"without keys nothing is redirected", dialogue{"DBSIZE", int64(0), "KEYS *", []any{}, "PUBLISH foo x", int64(0), "PING", "PONG"}},
 		{"the unknown and the wrong come first", dialogue{
-			"GOT foo", errReply("ERR unknown command 'GOT', with args beginning with: 'foo' "), "GET foo foo", errReply("ERR wrong number of arguments for 'get' command"),
+			"GOT foo", resptest.Error("ERR unknown command 'GOT', with args beginning with: 'foo' "), "GET foo foo", resptest.Error("ERR wrong number of arguments for 'get' command"),
 			"SET foo 1 EX x", movedFoo,
 		}},
 		{"shard channels, which any replica serves", dialogue{
@@ -90,25 +92,25 @@ func TestRedirect(t *testing.T) {
 		}},
 		{"WATCH", dialogue{"WATCH foo", movedFoo, "WATCH bar hello", crossSlot, "WATCH bar", "OK"}},
 		{"MULTI here", dialogue{"MULTI", "OK", "SET bar 1", "QUEUED", "GET bar", "QUEUED", "EXEC", []any{"OK", "1"}}},
-		{"MULTI elsewhere", dialogue{"MULTI", "OK", "SET foo 1", movedFoo, "EXEC", aborted, "EXEC", errReply("ERR EXEC without MULTI")}},
+		{"MULTI elsewhere", dialogue{"MULTI", "OK", "SET foo 1", movedFoo, "EXEC", aborted, "EXEC", resptest.Error("ERR EXEC without MULTI")}},
 		{"MULTI of two slots", dialogue{
-			"MULTI", "OK", "SET bar 1", "QUEUED", "SET hello 1", "QUEUED", "EXEC", crossSlot, "EXEC", errReply("ERR EXEC without MULTI"), "EXISTS bar", int64(0),
+			"MULTI", "OK", "SET bar 1", "QUEUED", "SET hello 1", "QUEUED", "EXEC", crossSlot, "EXEC", resptest.Error("ERR EXEC without MULTI"), "EXISTS bar", int64(0),
 		}},
 		{"MULTI of two slots and with an error", dialogue{
-			"MULTI", "OK", "SET bar 1", "QUEUED", "FOO", errReply("ERR unknown command 'FOO', with args beginning with: "), "SET hello 1", "QUEUED", "EXEC", crossSlot,
+			"MULTI", "OK", "SET bar 1", "QUEUED", "FOO", resptest.Error("ERR unknown command 'FOO', with args beginning with: "), "SET hello 1", "QUEUED", "EXEC", crossSlot,
 		}},
 		{"MULTI without keys", dialogue{"MULTI", "OK", "PING", "QUEUED", "EXEC", []any{"PONG"}}},
 		{"one database", dialogue{
-			"SELECT 0", "OK", "SELECT 1", errReply("ERR SELECT is not allowed in cluster mode"), "SELECT x", errReply("ERR value is not an integer or out of range"),
-			"SWAPDB 0 0", errReply("ERR SWAPDB is not allowed in cluster mode"), "SWAPDB a b", errReply("ERR SWAPDB is not allowed in cluster mode"),
-			"MOVE bar 1", errReply("ERR MOVE is not allowed in cluster mode"), "MOVE foo 1", movedFoo,
-			"COPY bar {bar}1 DB 1", errReply("ERR Copying to another database is not allowed in cluster mode"), "COPY bar {bar}1 DB 0", int64(0),
-			"COPY bar {bar}1 DB 1 x", errReply("ERR syntax error"), "COPY bar {bar}1 DB x", errReply("ERR value is not an integer or out of range"),
+			"SELECT 0", "OK", "SELECT 1", resptest.Error("ERR SELECT is not allowed in cluster mode"), "SELECT x", resptest.Error("ERR value is not an integer or out of range"),
+			"SWAPDB 0 0", resptest.Error("ERR SWAPDB is not allowed in cluster mode"), "SWAPDB a b", resptest.Error("ERR SWAPDB is not allowed in cluster mode"),
+			"MOVE bar 1", resptest.Error("ERR MOVE is not allowed in cluster mode"), "MOVE foo 1", movedFoo,
+			"COPY bar {bar}1 DB 1", resptest.Error("ERR Copying to another database is not allowed in cluster mode"), "COPY bar {bar}1 DB 0", int64(0),
+			"COPY bar {bar}1 DB 1 x", resptest.Error("ERR syntax error"), "COPY bar {bar}1 DB x", resptest.Error("ERR value is not an integer or out of range"),
 		}},
 		{"one database in a transaction", dialogue{
 			"MULTI", "OK", "SWAPDB 0 1", "QUEUED", "SET bar 1", "QUEUED", "MOVE bar 1", "QUEUED", "SELECT 1", "QUEUED", "GET bar", "QUEUED", "EXEC",
-			[]any{errReply("ERR SWAPDB is not allowed in cluster mode"), "OK", errReply("ERR MOVE is not allowed in cluster mode"),
-				errReply("ERR SELECT is not allowed in cluster mode"), "1"},
+			[]any{resptest.Error("ERR SWAPDB is not allowed in cluster mode"), "OK", resptest.Error("ERR MOVE is not allowed in cluster mode"),
+				resptest.Error("ERR SELECT is not allowed in cluster mode"), "1"},
 		}},
 		{"READONLY", dialogue{
 			"READONLY", "OK", "GET foo", nil, "SET foo 1", movedFoo, "XREADGROUP GROUP g c STREAMS foo >", movedFoo, "MGET foo bar", crossSlot,
@@ -125,7 +127,7 @@ func TestRedirect(t *testing.T) {
 			p := startMember(t, redirecting(commandstest.ThreeNodes()), func(c *config.Config) { c.Listener = listener })
 			for _, row := range rows {
 				t.Run(row.name, func(t *testing.T) {
-					dial(t, p).must(t, "FLUSHALL")
+					dial(t, p).Must(t, "FLUSHALL")
 					row.play(t, p)
 				})
 			}
@@ -140,12 +142,12 @@ func TestBrowserIsNotRedirected(t *testing.T) {
 	inside, err := p.front.Dial(t.Context(), browser, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8379})
 	must.OK(t, err)
 	t.Cleanup(func() { inside.Close() })
-	c := newClient(inside)
-	c.must(t, "SET foo 1")
-	if got := c.do(t, "GET foo"); got != "1" {
+	c := servertest.NewClient(inside)
+	c.Must(t, "SET foo 1")
+	if got := c.Do(t, "GET foo"); got != "1" {
 		t.Errorf("GET: %v", got)
 	}
-	if got := c.do(t, "SELECT 1"); got != errReply("ERR SELECT is not allowed in cluster mode") {
+	if got := c.Do(t, "SELECT 1"); got != resptest.Error("ERR SELECT is not allowed in cluster mode") {
 		t.Errorf("SELECT: %v", got)
 	}
 }
@@ -155,7 +157,7 @@ func TestBrowserIsNotRedirected(t *testing.T) {
 func TestRedirectWithoutALeader(t *testing.T) {
 	topology := commandstest.ThreeNodes()
 	topology.Partitions[1].Leader = 0
-	down, unserved := errReply("CLUSTERDOWN The cluster is down"), errReply("CLUSTERDOWN Hash slot not served")
+	down, unserved := resptest.Error("CLUSTERDOWN The cluster is down"), resptest.Error("CLUSTERDOWN Hash slot not served")
 	p := startMember(t, redirecting(topology))
 	dialogue{
 		"SET bar 1", "OK", "GET foo", down, "MULTI", "OK", "GET foo", down, "EXEC", aborted, "READONLY", "OK", "GET foo", nil, "SET foo 1", down,
@@ -168,7 +170,7 @@ func TestRedirectWithoutALeader(t *testing.T) {
 func TestRedirectToALeaderWithoutAnAddress(t *testing.T) {
 	topology := commandstest.ThreeNodes()
 	topology.Node(topology.Partitions[1].Leader).Client.Port = 0
-	dialogue{"GET foo", errReply(commands.ErrLeaderAddress.Error())}.play(t, startMember(t, redirecting(topology)))
+	dialogue{"GET foo", resptest.Error(commands.ErrLeaderAddress.Error())}.play(t, startMember(t, redirecting(topology)))
 }
 
 // When the leader changes between MULTI and EXEC, nothing is run, on no replica either.
@@ -176,15 +178,15 @@ func TestLeaderChangesInATransaction(t *testing.T) {
 	cluster := redirecting(commandstest.ThreeNodes())
 	p := startMember(t, cluster)
 	c := dial(t, p)
-	c.must(t, "READONLY")
-	c.must(t, "MULTI")
-	c.must(t, "SET bar 1")
+	c.Must(t, "READONLY")
+	c.Must(t, "MULTI")
+	c.Must(t, "SET bar 1")
 	cluster.Transfer(0, commandstest.NodeC, func(error) {})
-	if got := c.do(t, "EXEC"); got != errReply("MOVED 5061 127.0.0.1:7003") {
+	if got := c.Do(t, "EXEC"); got != resptest.Error("MOVED 5061 127.0.0.1:7003") {
 		t.Errorf("EXEC: %v", got)
 	}
 	cluster.Transfer(0, commandstest.NodeA, func(error) {})
-	if got := c.do(t, "GET bar"); got != nil {
+	if got := c.Do(t, "GET bar"); got != nil {
 		t.Errorf("GET: %v", got)
 	}
 }
@@ -194,7 +196,7 @@ func TestProxyRedirectsNothing(t *testing.T) {
 	p := startMember(t, commandstest.NewCluster(commandstest.ThreeNodes()))
 	dialogue{
 		"SET foo 1", "OK", "GET foo", "1", "MGET foo bar", []any{"1", nil}, "SELECT 1", "OK", "GET foo", nil, "SWAPDB 0 1", "OK", "GET foo", "1",
-		"MULTI", "OK", "SET foo 1", "QUEUED", "SET bar 1", "QUEUED", "EXEC", []any{"OK", "OK"}, "CLUSTER SLOTS", errReply("ERR This instance has cluster support disabled"),
+		"MULTI", "OK", "SET foo 1", "QUEUED", "SET bar 1", "QUEUED", "EXEC", []any{"OK", "OK"}, "CLUSTER SLOTS", resptest.Error("ERR This instance has cluster support disabled"),
 		"READONLY", "OK", "GET foo", "1",
 	}.play(t, p)
 	wantMode(t, p, "standalone", 0, "16", "no")
@@ -209,17 +211,17 @@ func TestRedirectShowsACluster(t *testing.T) {
 func wantMode(t *testing.T, p *process, mode string, enabled int, databases, clusterEnabled string) {
 	t.Helper()
 	c := dial(t, p)
-	if hello := fmt.Sprint(c.must(t, "HELLO")); !strings.Contains(hello, "mode "+mode) {
+	if hello := fmt.Sprint(c.Must(t, "HELLO")); !strings.Contains(hello, "mode "+mode) {
 		t.Errorf("HELLO: %s", hello)
 	}
-	info := c.must(t, "INFO").(string)
+	info := c.Must(t, "INFO").(string)
 	for _, line := range []string{"redis_mode:" + mode, "cluster_enabled:" + strconv.Itoa(enabled)} {
 		if !strings.Contains(info, "\r\n"+line+"\r\n") {
 			t.Errorf("INFO has no line %s", line)
 		}
 	}
 	want := []any{"databases", databases, "cluster-enabled", clusterEnabled}
-	if got := c.must(t, "CONFIG GET databases cluster-enabled"); !reflect.DeepEqual(got, want) {
+	if got := c.Must(t, "CONFIG GET databases cluster-enabled"); !reflect.DeepEqual(got, want) {
 		t.Errorf("CONFIG GET: %v", got)
 	}
 }

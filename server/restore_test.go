@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -40,7 +41,7 @@ func joined(states []*keyspace.State) uint64 {
 // A restored directory has an empty log, which must not pass for the complete history.
 func TestRestoredDirectoryWithADamagedSnapshotDoesNotStart(t *testing.T) {
 	p := start(t, newDisk())
-	dial(t, p).must(t, "SET k v")
+	dial(t, p).Must(t, "SET k v")
 	dir := filepath.Join(t.TempDir(), "restored")
 	if _, err := Restore(bytes.NewReader(backupOf(t, p)), dir, RestoreOptions{}); err != nil {
 		t.Fatal(err)
@@ -50,7 +51,7 @@ func TestRestoredDirectoryWithADamagedSnapshotDoesNotStart(t *testing.T) {
 		t.Fatalf("cannot damage the only snapshot: %v", files)
 	}
 	for range 2 { // the first attempt must not change that
-		err := launch(t, vfs.OS(), testConfig(func(c *config.Config) { c.Dir = dir })).wait(t)
+		err := launch(t, vfs.OS(), servertest.Config(func(c *config.Config) { c.Dir = dir })).wait(t)
 		if EndingOf(err) != Damaged || !strings.Contains(err.Error(), files[0]) {
 			t.Fatalf("the node exits with %v", err)
 		}
@@ -64,11 +65,11 @@ func TestRestoreWithAnotherNumberOfPartitions(t *testing.T) {
 	t.Parallel()
 	p := start(t, newDisk(), func(c *config.Config) { c.Partitions = 3 })
 	c := dial(t, p)
-	c.must(t, "ACL SETUSER bob on >pw ~* +@all")
+	c.Must(t, "ACL SETUSER bob on >pw ~* +@all")
 	changeAtRandom(t, c, rand.New(rand.NewPCG(firstSeed(t), 0)), 1500)
 	c = dial(t, p) // the other one may have selected another database
 	for i := range 50 {
-		c.must(t, fmt.Sprintf("SET lasts%d %d", i, i))
+		c.Must(t, fmt.Sprintf("SET lasts%d %d", i, i))
 	}
 	saved := backupOf(t, p)
 	for _, partitions := range []int{1, 2, 8} {
@@ -85,11 +86,11 @@ func TestRestoreWithAnotherNumberOfPartitions(t *testing.T) {
 		again := start(t, vfs.OS(), func(c *config.Config) { c.Dir = other })
 		r := dial(t, again)
 		for i := range 50 {
-			if v := r.must(t, fmt.Sprintf("GET lasts%d", i)); v != fmt.Sprint(i) {
+			if v := r.Must(t, fmt.Sprintf("GET lasts%d", i)); v != fmt.Sprint(i) {
 				t.Errorf("%d partitions: key %d is %v", partitions, i, v)
 			}
 		}
-		r.must(t, "AUTH bob pw")
+		r.Must(t, "AUTH bob pw")
 		if err := again.stop(t); err != nil {
 			t.Error(err)
 		}

@@ -5,13 +5,13 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // A node with several partitions answers any pipeline as a node with one partition does, in the
@@ -24,11 +24,11 @@ func TestPartitionsAnswerAsOneDoes(t *testing.T) {
 		rng := rand.New(rand.NewPCG(first+i, 0))
 		one := start(t, newDisk(), debugAllowed)
 		disk := newDisk()
-		many := start(t, disk, debugAllowed, inPartitions(2+rng.IntN(6)))
+		many := start(t, disk, debugAllowed, servertest.InPartitions(2+rng.IntN(6)))
 		a, b := dial(t, one), dial(t, many)
 		for range 60 {
 			pipe := randomPipeline(rng)
-			if want, got := a.pipe(t, pipe), b.pipe(t, pipe); !reflect.DeepEqual(want, got) {
+			if want, got := a.ExchangeSorted(t, pipe...), b.ExchangeSorted(t, pipe...); !reflect.DeepEqual(want, got) {
 				for j := range want {
 					if !reflect.DeepEqual(want[j], got[j]) {
 						t.Fatalf("seed %d, command %d of\n%s\ngave %v, one partition %v", first+i, j, strings.Join(pipe, "\n"), got[j], want[j])
@@ -38,12 +38,12 @@ func TestPartitionsAnswerAsOneDoes(t *testing.T) {
 		}
 		for n := range 24 { // without the groups, which hold the times of deliveries, the digests must be equal
 			destroy := []string{fmt.Sprint("SELECT ", n%2), fmt.Sprint("XGROUP DESTROY s", n/2, " g")}
-			if want, got := a.pipe(t, destroy), b.pipe(t, destroy); !reflect.DeepEqual(want, got) {
+			if want, got := a.ExchangeSorted(t, destroy...), b.ExchangeSorted(t, destroy...); !reflect.DeepEqual(want, got) {
 				t.Errorf("seed %d: %s gave %v, one partition %v", first+i, destroy, got, want)
 			}
 		}
-		digest := a.must(t, "DEBUG DIGEST")
-		if got := b.must(t, "DEBUG DIGEST"); got != digest {
+		digest := a.Must(t, "DEBUG DIGEST")
+		if got := b.Must(t, "DEBUG DIGEST"); got != digest {
 			t.Errorf("seed %d: digest %v, of one partition %v", first+i, got, digest)
 		}
 		if want, got := scanned(t, a), scanned(t, b); !slices.Equal(want, got) {
@@ -51,7 +51,7 @@ func TestPartitionsAnswerAsOneDoes(t *testing.T) {
 		}
 		must.OK(t, many.stop(t))
 		many = start(t, disk, debugAllowed)
-		if got := dial(t, many).must(t, "DEBUG DIGEST"); got != digest {
+		if got := dial(t, many).Must(t, "DEBUG DIGEST"); got != digest {
 			t.Errorf("seed %d: digest %v after a restart, was %v", first+i, got, digest)
 		}
 		one.stop(t)
@@ -59,30 +59,12 @@ func TestPartitionsAnswerAsOneDoes(t *testing.T) {
 	}
 }
 
-// pipe sends commands at once and returns their replies. It sorts replies whose elements have no
-// order.
-func (cl *client) pipe(t testing.TB, pipe []string) (replies []any) {
-	t.Helper()
-	must.OK(t, cl.send(pipe...))
-	for _, cmd := range pipe {
-		v, err := cl.receive()
-		if err != nil {
-			t.Fatalf("%s: %v", cmd, err)
-		}
-		if list, ok := v.([]any); ok && strings.HasPrefix(cmd, "KEYS") {
-			sort.Slice(list, func(i, j int) bool { return list[i].(string) < list[j].(string) })
-		}
-		replies = append(replies, v)
-	}
-	return replies
-}
-
 // scanned returns the names that SCAN gives, in the order of its cursor. It keeps the cursor as many clients do, as a floating-point
 // number.
-func scanned(t testing.TB, c *client) (names []string) {
+func scanned(t testing.TB, c *servertest.Client) (names []string) {
 	t.Helper()
 	for cursor := "0"; ; {
-		page := c.must(t, "SCAN "+cursor+" COUNT 7").([]any)
+		page := c.Must(t, "SCAN "+cursor+" COUNT 7").([]any)
 		for _, name := range page[1].([]any) {
 			names = append(names, name.(string))
 		}

@@ -7,14 +7,16 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // The replies of a pipeline come in its order, whichever partition answers first. A command for
 // several partitions returns what each of them has.
 func TestRepliesOfSeveralPartitions(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	c := dial(t, p)
 	var keys string
 	for i := range 20 {
@@ -32,17 +34,17 @@ func TestRepliesOfSeveralPartitions(t *testing.T) {
 		{"XADD k7 1-1 f 7", "1-1"}, {"XADD k5 1-1 f 5", "1-1"}, {"XADD k6 2-1 f 6", "2-1"},
 		{"XREAD COUNT 5 STREAMS k6 k4 k5 k7 0 0 0 1", []any{entries("k6", "2-1", "6"), entries("k5", "1-1", "5"), entries("k7", "1-1", "7")}},
 		{"XREAD STREAMS k6 k5 9 9", nil},
-		{"XREAD STREAMS k0 k5 0 0", errReply("WRONGTYPE Operation against a key holding the wrong kind of value")},
-		{"MSET k0 a k1 b k2 c", errReply("CROSSSLOT Keys in request don't hash to the same slot")},
+		{"XREAD STREAMS k0 k5 0 0", resptest.Error("WRONGTYPE Operation against a key holding the wrong kind of value")},
+		{"MSET k0 a k1 b k2 c", resptest.Error("CROSSSLOT Keys in request don't hash to the same slot")},
 		{"MSET {k}0 a {k}1 b", "OK"},
-		{"RENAME k0 k1", errReply("CROSSSLOT Keys in request don't hash to the same slot")},
-		{"WATCH k0 k1 k2", errReply("CROSSSLOT Keys in request don't hash to the same slot")},
+		{"RENAME k0 k1", resptest.Error("CROSSSLOT Keys in request don't hash to the same slot")},
+		{"WATCH k0 k1 k2", resptest.Error("CROSSSLOT Keys in request don't hash to the same slot")},
 		{"XREAD MAXCOUNT 1 STREAMS k5 k6 0 0", []any{entries("k5", "1-1", "5")}},
 		{"UNLINK k0 k1 k9", int64(2)}, {"DEL" + keys, int64(5)},
 		{"DBSIZE", int64(2)},
 		{"FLUSHALL", "OK"}, {"DBSIZE", int64(0)}, {"RANDOMKEY", nil}, {"KEYS *", []any{}},
 	} {
-		if got := c.do(t, row.command); !reflect.DeepEqual(got, row.want) {
+		if got := c.Do(t, row.command); !reflect.DeepEqual(got, row.want) {
 			t.Errorf("%s: %v, want %v", row.command, got, row.want)
 		}
 	}
@@ -51,12 +53,12 @@ func TestRepliesOfSeveralPartitions(t *testing.T) {
 func TestScanGoesOverAllPartitions(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
-	c := dial(t, start(t, newDisk(), inPartitions(128)))
+	c := dial(t, start(t, newDisk(), servertest.InPartitions(128)))
 	var sets []string
 	for i := range 2000 {
 		sets = append(sets, fmt.Sprint("SET k", i, " v"))
 	}
-	c.pipe(t, sets)
+	c.Exchange(t, sets...)
 	names := scanned(t, c)
 	slices.Sort(names)
 	if len(slices.Compact(names)) != 2000 {
@@ -70,9 +72,9 @@ func entries(key, id, value string) any {
 }
 
 func TestTransactionIsOfOnePartition(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	c := dial(t, p)
-	const cross = errReply("CROSSSLOT Keys in request don't hash to the same slot")
+	const cross = resptest.Error("CROSSSLOT Keys in request don't hash to the same slot")
 	table := routing.NewSlots(4)
 	near := sibling(table, "k0", true)
 	far := sibling(table, "k0", false)
@@ -89,28 +91,28 @@ func TestTransactionIsOfOnePartition(t *testing.T) {
 		{"keys of one whose options are wrong", []string{"XREAD FOO STREAMS k0 " + far + " 0 0"}, cross},
 		{"nothing on keys", []string{"PING"}, []any{"PONG"}},
 	} {
-		c.must(t, "MULTI")
+		c.Must(t, "MULTI")
 		for _, q := range row.queue {
-			c.must(t, q)
+			c.Must(t, q)
 		}
-		if got := c.do(t, "EXEC"); !reflect.DeepEqual(got, row.want) {
+		if got := c.Do(t, "EXEC"); !reflect.DeepEqual(got, row.want) {
 			t.Errorf("%s: %v, want %v", row.name, got, row.want)
 		}
-		if v := c.must(t, "GET k0"); v != "1" {
+		if v := c.Must(t, "GET k0"); v != "1" {
 			t.Errorf("%s: k0 is %v", row.name, v)
 		}
 	}
-	c.must(t, "WATCH "+far)
-	c.must(t, "MULTI")
-	c.must(t, "GET k0")
-	if got := c.do(t, "EXEC"); got != cross {
+	c.Must(t, "WATCH "+far)
+	c.Must(t, "MULTI")
+	c.Must(t, "GET k0")
+	if got := c.Do(t, "EXEC"); got != cross {
 		t.Errorf("watching a key of another partition: %v", got)
 	}
-	c.must(t, "WATCH "+near)
-	dial(t, p).must(t, "SET "+near+" changed")
-	c.must(t, "MULTI")
-	c.must(t, "GET k0")
-	if got := c.do(t, "EXEC"); got != nil {
+	c.Must(t, "WATCH "+near)
+	dial(t, p).Must(t, "SET "+near+" changed")
+	c.Must(t, "MULTI")
+	c.Must(t, "GET k0")
+	if got := c.Do(t, "EXEC"); got != nil {
 		t.Errorf("a watched key was changed: %v", got)
 	}
 }

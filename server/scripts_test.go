@@ -8,14 +8,16 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // A script reaches the keys of one partition. The cache of scripts is in all of them.
 func TestScriptsOfSeveralPartitions(t *testing.T) {
-	p := start(t, newDisk(), inPartitions(4))
+	p := start(t, newDisk(), servertest.InPartitions(4))
 	c := dial(t, p)
-	elsewhere := func(hash string) errReply {
-		return errReply("ERR Script attempted to access a non local key in a cluster node script: " + hash + ", on @user_script:1.")
+	elsewhere := func(hash string) resptest.Error {
+		return resptest.Error("ERR Script attempted to access a non local key in a cluster node script: " + hash + ", on @user_script:1.")
 	}
 	const one = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db" // return 1
 	load := []string{"SCRIPT", "LOAD", "return 1"}
@@ -32,13 +34,13 @@ func TestScriptsOfSeveralPartitions(t *testing.T) {
 		{"EVAL return(redis.call('get',KEYS[1])) 1 k0", "zero"}, {"EVAL return(redis.call('get',KEYS[1])) 1 k1", "one"},
 		{"EVAL return(redis.call('get','k1')) 1 k0", elsewhere(hashOfScript("return(redis.call('get','k1'))"))},
 		{"EVAL return(redis.call('flushall')) 0", elsewhere(hashOfScript("return(redis.call('flushall'))"))},
-		{"EVAL return(1) 2 k0 k1", errReply("CROSSSLOT Keys in request don't hash to the same slot")},
+		{"EVAL return(1) 2 k0 k1", resptest.Error("CROSSSLOT Keys in request don't hash to the same slot")},
 		{"EVAL return(2) 1 k1", int64(2)}, {"SCRIPT EXISTS " + hashOfScript("return(2)"), []any{int64(0)}}, // one partition has it
 		{"SCRIPT FLUSH", "OK"}, {"SCRIPT EXISTS " + one, []any{int64(0)}},
-		{"EVALSHA " + one + " 1 k2", errReply("NOSCRIPT No matching script. Please use EVAL.")},
+		{"EVALSHA " + one + " 1 k2", resptest.Error("NOSCRIPT No matching script. Please use EVAL.")},
 		{"DBSIZE", int64(2)},
 	} {
-		if got := c.do(t, row.command); !reflect.DeepEqual(got, row.want) {
+		if got := c.Do(t, row.command); !reflect.DeepEqual(got, row.want) {
 			t.Errorf("%s: %v, want %v", row.command, got, row.want)
 		}
 	}
@@ -53,7 +55,7 @@ func hashOfScript(text string) string {
 func TestLongScriptsMakeASnapshotDue(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
-	dial(t, p).must(t, "EVAL redis.call('incr',KEYS[1]) 1 n")
+	dial(t, p).Must(t, "EVAL redis.call('incr',KEYS[1]) 1 n")
 	pt := p.partitions.All()[0]
 	if pt.Scripted() == 0 || p.partitions.Snapshotter.Due(pt) {
 		t.Fatalf("after %d ns of scripts a snapshot is due: %v", pt.Scripted(), p.partitions.Snapshotter.Due(pt))

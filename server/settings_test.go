@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // lags is a value for a setting of the cluster, as a node's file may have it.
@@ -26,7 +27,7 @@ func lags(value string) func(*config.Config) {
 func goesBy(t *testing.T, p *process, value string) func() bool {
 	c := dial(t, p)
 	return func() bool {
-		return fmt.Sprint(c.must(t, "CONFIG GET group-may-lag")) == "[group-may-lag "+value+"]"
+		return fmt.Sprint(c.Must(t, "CONFIG GET group-may-lag")) == "[group-may-lag "+value+"]"
 	}
 }
 
@@ -47,7 +48,7 @@ func TestSettingOfTheClusterHoldsOnAllNodesAndStays(t *testing.T) {
 	if !goesBy(t, first, "1s")() || !goesBy(t, second, "2s")() {
 		t.Error("before CONFIG SET a node does not go by its own value")
 	}
-	dial(t, second).must(t, "CONFIG SET group-may-lag 3s notify-keyspace-events KEA")
+	dial(t, second).Must(t, "CONFIG SET group-may-lag 3s notify-keyspace-events KEA")
 	waittest.Until(t, "the first node follows", goesBy(t, first, "3s"))
 	third := start(t, newDisk(), clustered(first))
 	if !goesBy(t, third, "3s")() {
@@ -65,7 +66,7 @@ func TestSettingOfTheClusterHoldsOnAllNodesAndStays(t *testing.T) {
 	if !second.looksAtSettings() {
 		t.Error("the overview does not tell that the node's own value is another one")
 	}
-	dial(t, first).must(t, "MILLRACE SETTINGS RESET group-may-lag")
+	dial(t, first).Must(t, "MILLRACE SETTINGS RESET group-may-lag")
 	waittest.Until(t, "the second node goes by its own value", goesBy(t, second, "2s"))
 	if !goesBy(t, first, "1s")() {
 		t.Error("the first node does not")
@@ -78,14 +79,14 @@ func TestSettingsOfANodeOnItsOwnStay(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
 	p := start(t, disk)
-	dial(t, p).must(t, "CONFIG SET group-may-lag 3s")
+	dial(t, p).Must(t, "CONFIG SET group-may-lag 3s")
 	stop := func() {
 		t.Helper()
 		must.OK(t, p.stop(t))
 	}
 	recovers := func(to string) {
 		t.Helper()
-		if _, err := recoverOn(t, disk, to, dataDir); err != nil {
+		if _, err := recoverOn(t, disk, to, servertest.DataDir); err != nil {
 			t.Fatal(err)
 		}
 		q := start(t, disk, func(c *config.Config) { c.Dir = to })
@@ -99,7 +100,7 @@ func TestSettingsOfANodeOnItsOwnStay(t *testing.T) {
 	if !goesBy(t, p, "3s")() {
 		t.Error("not kept over a restart")
 	}
-	if text := fmt.Sprintf("%s", dial(t, p).must(t, "MILLRACE SETTINGS")); !strings.Contains(text, `{"setting":"group-may-lag","value":"3s","from":"CONFIG SET","instead_of":{"value":"1s","from":"program"}}`) {
+	if text := fmt.Sprintf("%s", dial(t, p).Must(t, "MILLRACE SETTINGS")); !strings.Contains(text, `{"setting":"group-may-lag","value":"3s","from":"CONFIG SET","instead_of":{"value":"1s","from":"program"}}`) {
 		t.Errorf("shown as %s", text)
 	}
 	stop()
@@ -108,7 +109,7 @@ func TestSettingsOfANodeOnItsOwnStay(t *testing.T) {
 	if !goesBy(t, p, "3s")() || !goesBy(t, second, "3s")() {
 		t.Error("not taken along into the cluster")
 	}
-	if _, err := disk.Stat(filepath.Join(dataDir, cluster.SettingsFile)); !errors.Is(err, os.ErrNotExist) {
+	if _, err := disk.Stat(filepath.Join(servertest.DataDir, cluster.SettingsFile)); !errors.Is(err, os.ErrNotExist) {
 		t.Error("the member keeps what it had on its own, too")
 	}
 	waittest.Until(t, "both are voters", func() bool { return p.votersEverywhere(2) && second.votersEverywhere(2) })
@@ -120,15 +121,15 @@ func TestSettingsOfANodeOnItsOwnStay(t *testing.T) {
 func TestDamagedSettingsEndTheStart(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
-	dial(t, p).must(t, "CONFIG SET group-may-lag 3s")
+	dial(t, p).Must(t, "CONFIG SET group-may-lag 3s")
 	must.OK(t, p.stop(t))
-	f, err := disk.OpenFile(filepath.Join(dataDir, cluster.SettingsFile), os.O_RDWR, 0)
+	f, err := disk.OpenFile(filepath.Join(servertest.DataDir, cluster.SettingsFile), os.O_RDWR, 0)
 	must.OK(t, err)
 	if _, err := f.WriteAt([]byte("x"), 5); err != nil {
 		t.Fatal(err)
 	}
 	f.Close()
-	if err := launch(t, disk, testConfig()).wait(t); EndingOf(err) != Damaged || !errors.Is(err, cluster.ErrSettings) || !strings.Contains(err.Error(), dataDir+"/settings.json") {
+	if err := launch(t, disk, servertest.Config()).wait(t); EndingOf(err) != Damaged || !errors.Is(err, cluster.ErrSettings) || !strings.Contains(err.Error(), servertest.DataDir+"/settings.json") {
 		t.Errorf("ended with %v", err)
 	}
 }
@@ -152,7 +153,7 @@ func TestWarnsOfAddressesWithoutCertificates(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var log bytes.Buffer
 			p := run(t, func() (*Node, error) {
-				return OpenFS(newDisk(), testConfig(secured(ca), func(c *config.Config) {
+				return OpenFS(newDisk(), servertest.Config(secured(ca), func(c *config.Config) {
 					c.Addr, c.HTTPAddr, c.ProtectedMode, c.TLSAuthClients = ":0", ":0", false, config.TLSAuthYes
 				}, row.change), slog.New(slog.NewTextHandler(&log, nil)))
 			}).awaitReady(t)
@@ -183,10 +184,10 @@ func TestFirstLineSaysWhatToSet(t *testing.T) {
 			for start := range 3 {
 				var log bytes.Buffer
 				p := run(t, func() (*Node, error) {
-					return OpenFS(disk, testConfig(everywhere, row.change), slog.New(slog.NewTextHandler(&log, nil)))
+					return OpenFS(disk, servertest.Config(everywhere, row.change), slog.New(slog.NewTextHandler(&log, nil)))
 				}).awaitReady(t)
 				if start == 1 {
-					dial(t, p).do(t, "ACL SETUSER default >secret")
+					dial(t, p).Do(t, "ACL SETUSER default >secret")
 				}
 				must.OK(t, p.stop(t))
 				first, _, _ := strings.Cut(log.String(), "\n")

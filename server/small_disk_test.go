@@ -13,33 +13,31 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
-	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // startVersion starts a standalone node in a bubble. A nil table means the current version.
-func startVersion(t *testing.T, disk vfs.FS, table *commands.Table, partitions int) (*process, *client) {
+func startVersion(t *testing.T, disk vfs.FS, table *commands.Table, partitions int) (*process, *servertest.Client) {
 	network := meshtest.New()
-	settings := testConfig(inPartitions(partitions), func(c *config.Config) {
-		c.Addr, c.Listener, c.ProtectedMode, c.LogSegmentBytes = "n0:7001", config.ListenerRedcon, false, 2<<20
-	})
+	settings := servertest.Config(servertest.InPartitions(partitions), servertest.InBubble)
 	p := run(t, func() (*Node, error) {
 		return OpenOn(t.Context(), Outside{FS: disk, Table: table, Listen: network.Listen}, settings, discard)
 	}).awaitReady(t)
 	conn, err := network.Dial("client:1")(t.Context(), p.addr)
 	must.OK(t, err)
 	t.Cleanup(func() { conn.Close() })
-	return p, newClient(conn)
+	return p, servertest.NewClient(conn)
 }
 
 // addUntilFull adds up to that many MiB of random entries to the streams a and b. It returns how many
 // were added before the first MISCONF.
-func addUntilFull(t *testing.T, c *client, mebibytes int) int {
+func addUntilFull(t *testing.T, c *servertest.Client, mebibytes int) int {
 	const perMebibyte = 32
 	value := make([]byte, (1<<20)/perMebibyte*3/4)
 	for i := range mebibytes * perMebibyte {
 		rand.Read(value)
-		reply := c.do(t, fmt.Sprintf("XADD %c * f %s", 'a'+i%2, base64.StdEncoding.EncodeToString(value)))
+		reply := c.Do(t, fmt.Sprintf("XADD %c * f %s", 'a'+i%2, base64.StdEncoding.EncodeToString(value)))
 		if strings.Contains(fmt.Sprint(reply), "MISCONF") {
 			return i / perMebibyte
 		}
@@ -52,7 +50,7 @@ func TestUpgradeOnASmallDiskKeepsAcceptingWrites(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "fills a disk of 128 MiB")
 	for _, partitions := range []int{1, 2} {
 		t.Run(fmt.Sprint(partitions, " partitions"), func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
+			servertest.InVirtualTime(t, func(t *testing.T) {
 				disk := newDisk()
 				old, c := startVersion(t, disk, commandstest.TableAt(4), partitions)
 				addUntilFull(t, c, 36)
@@ -74,7 +72,7 @@ func TestUpgradeOnASmallDiskKeepsAcceptingWrites(t *testing.T) {
 					time.Sleep(spaceReportDelay)
 					full = addUntilFull(t, c, 200) == 0
 				}
-				c.must(t, "DEL a")
+				c.Must(t, "DEL a")
 				time.Sleep(time.Minute)
 				if added := addUntilFull(t, c, 16); added < 16 {
 					t.Errorf("after a deletion, the node accepted %d MiB", added)
@@ -98,16 +96,16 @@ func TestSnapshotIntervalFollowsTheDiskAndTheData(t *testing.T) {
 		"small snapshots": {disk: 1 << 40, mebibytes: 100, snapshots: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
+			servertest.InVirtualTime(t, func(t *testing.T) {
 				disk := newDisk()
 				disk.SetLimit(row.disk)
 				p, c := startVersion(t, disk, nil, 1)
 				if row.setting != "" {
-					c.must(t, "CONFIG SET snapshot-log-bytes "+row.setting)
+					c.Must(t, "CONFIG SET snapshot-log-bytes "+row.setting)
 				}
 				set := "SET k " + strings.Repeat("v", 32<<10)
 				for range 32 * row.mebibytes {
-					c.must(t, set)
+					c.Must(t, set)
 				}
 				time.Sleep(spaceReportDelay)
 				if count := p.partitions.Snapshotter.Stats().Count; (count > 0) != row.snapshots {

@@ -19,6 +19,7 @@ import (
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -36,7 +37,7 @@ func withSnapshots(t *testing.T, rng *rand.Rand) (*vfs.Mem, uint64) {
 	for i := range 4 {
 		w.work(c, rng, 10, func(int) {
 			w.steps, w.acked = w.steps[:0], 0
-			c.must(t, "XADD big * f "+strings.Repeat("y", 9<<10))
+			c.Must(t, "XADD big * f "+strings.Repeat("y", 9<<10))
 			if p.partitions.Snapshotter.Due(p.partitions.All()[0]) {
 				if err := p.Snapshot(); err != nil {
 					t.Fatalf("snapshot %d: %v", i, err)
@@ -47,7 +48,7 @@ func withSnapshots(t *testing.T, rng *rand.Rand) (*vfs.Mem, uint64) {
 	if taken := p.partitions.Snapshotter.Stats().Count; taken < 3 {
 		t.Fatalf("%d snapshots", taken)
 	}
-	c.must(t, "XADD s0 * f last")
+	c.Must(t, "XADD s0 * f last")
 	hash, _ := p.hash()
 	must.OK(t, p.stop(t))
 	return disk, hash
@@ -56,7 +57,7 @@ func withSnapshots(t *testing.T, rng *rand.Rand) (*vfs.Mem, uint64) {
 // snapshotFiles returns the partition's snapshots, newest first.
 func snapshotFiles(t *testing.T, disk *vfs.Mem) []string {
 	t.Helper()
-	dir := filepath.Join(dataDir, "snapshots", fmt.Sprint(raftstore.GroupOf(replication.PartitionID(0))))
+	dir := filepath.Join(servertest.DataDir, "snapshots", fmt.Sprint(raftstore.GroupOf(replication.PartitionID(0))))
 	names, err := disk.ReadDir(dir)
 	must.OK(t, err)
 	var paths []string
@@ -107,7 +108,7 @@ func TestStartFromSnapshots(t *testing.T) {
 			if again, _ := p.hash(); again != hash {
 				t.Errorf("hash %x after the restart, was %x", again, hash)
 			}
-			if v := dial(t, p).must(t, "XREVRANGE s0 + - COUNT 1"); !strings.Contains(fmt.Sprint(v), "last") {
+			if v := dial(t, p).Must(t, "XREVRANGE s0 + - COUNT 1"); !strings.Contains(fmt.Sprint(v), "last") {
 				t.Errorf("last entry %v", v)
 			}
 		})
@@ -117,7 +118,7 @@ func TestStartFromSnapshots(t *testing.T) {
 		for _, f := range files {
 			damage(t, m, f, middle(t, m, f))
 		}
-		p := launch(t, m, testConfig(smallSnapshots))
+		p := launch(t, m, servertest.Config(smallSnapshots))
 		err := p.wait(t)
 		if err == nil || !strings.Contains(err.Error(), "no intact snapshot") || strings.Contains(err.Error(), "\n") {
 			t.Errorf("start: %v; want one line that says that no snapshot is left", err)
@@ -131,9 +132,9 @@ func TestOlderSnapshotIsVerifiedAfterStart(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
 	c := dial(t, p)
-	c.must(t, "SETRANGE big 1500000 x") // longer than the read that gets the header
+	c.Must(t, "SETRANGE big 1500000 x") // longer than the read that gets the header
 	for range 2 {
-		c.must(t, "XADD s * f v")
+		c.Must(t, "XADD s * f v")
 		must.OK(t, p.Snapshot())
 	}
 	must.OK(t, p.stop(t))
@@ -148,10 +149,10 @@ func TestOlderSnapshotIsVerifiedAfterStart(t *testing.T) {
 		}
 		return nil
 	})
-	log := new(heard)
-	p = launchHeard(t, slow, testConfig(), log).awaitReady(t)
-	dial(t, p).must(t, "XADD s * f v")
-	reported := func() bool { return strings.Contains(log.end(), "snapshot-damaged") }
+	log := new(servertest.Log)
+	p = launchHeard(t, slow, servertest.Config(), log).awaitReady(t)
+	dial(t, p).Must(t, "XADD s * f v")
+	reported := func() bool { return strings.Contains(log.End(), "snapshot-damaged") }
 	if reported() {
 		t.Error("the damage was reported before the snapshot was read")
 	}
@@ -164,7 +165,7 @@ func TestOlderSnapshotIsVerifiedAfterStart(t *testing.T) {
 func TestSnapshotIsRestoredAhead(t *testing.T) {
 	t.Parallel()
 	disk, hash := withSnapshots(t, rand.New(rand.NewPCG(firstSeed(t), 0)))
-	n, err := OpenFS(disk, testConfig(smallSnapshots), discard)
+	n, err := OpenFS(disk, servertest.Config(smallSnapshots), discard)
 	must.OK(t, err)
 	pt := n.partitions.All()[0]
 	made := pt.Ahead.State
@@ -194,7 +195,7 @@ func TestDamagedSnapshotOfTheWholeLog(t *testing.T) {
 	p := start(t, disk)
 	c := dial(t, p)
 	for range 2 {
-		c.must(t, "XADD s * f v")
+		c.Must(t, "XADD s * f v")
 		must.OK(t, p.Snapshot())
 	}
 	hash, _ := p.hash()
@@ -223,7 +224,7 @@ func TestCrashWithinSnapshot(t *testing.T) {
 		p := start(t, vfs.WithFaults(disk, fz.hook), smallSnapshots)
 		c := dial(t, p)
 		for range 3 {
-			c.must(t, "XADD big * f "+strings.Repeat("z", 9<<10))
+			c.Must(t, "XADD big * f "+strings.Repeat("z", 9<<10))
 		}
 		hash, _ := p.hash()
 		fz.in(step)
@@ -255,7 +256,7 @@ func TestCrashWithinSnapshot(t *testing.T) {
 }
 
 func TestSnapshotWaitsForARunningOne(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
 		p := launchOn(t.Context(), t, meshtest.New(), newDisk()).awaitReady(t)
 		finish := p.partitions.Snapshotter.Begin(nil)
 		time.AfterFunc(time.Second, func() { _ = finish() })

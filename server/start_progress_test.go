@@ -9,8 +9,10 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -21,49 +23,49 @@ func TestNodeWithoutMajorityAnswersWhatItCan(t *testing.T) {
 	first := start(t, disks[0], clustered(nil))
 	nodes := []*process{first, start(t, disks[1], clustered(first))}
 	waittest.Until(t, "both are voters", func() bool { return first.votersEverywhere(2) && nodes[1].votersEverywhere(2) })
-	dial(t, nodes[0]).must(t, "SET k v")
-	dial(t, nodes[0]).must(t, "ACL SETUSER ann on >pw ~* +@all")
-	waittest.Until(t, "both have the user", func() bool { return dial(t, nodes[1]).do(t, "AUTH ann pw") == "OK" })
+	dial(t, nodes[0]).Must(t, "SET k v")
+	dial(t, nodes[0]).Must(t, "ACL SETUSER ann on >pw ~* +@all")
+	waittest.Until(t, "both have the user", func() bool { return dial(t, nodes[1]).Do(t, "AUTH ann pw") == "OK" })
 	// A node that starts alone applies what it knows to be committed. That the last entry is, only the next one says on its disk.
-	dial(t, nodes[0]).must(t, "ACL SETUSER ann on")
+	dial(t, nodes[0]).Must(t, "ACL SETUSER ann on")
 	for _, p := range nodes {
 		must.OK(t, p.stop(t))
 	}
 	opened := make(chan *Node, 1)
 	left := run(t, func() (*Node, error) {
-		n, err := OpenFS(disks[1], testConfig(clustered(nil)), discard)
+		n, err := OpenFS(disks[1], servertest.Config(clustered(nil)), discard)
 		opened <- n
 		return n, err
 	})
 	addr := (<-opened).addrs.plain
-	var c *client
+	var c *servertest.Client
 	waittest.Until(t, "it answers", func() bool {
 		conn, err := net.Dial("tcp", addr)
 		must.OK(t, err)
 		t.Cleanup(func() { conn.Close() })
-		c = newClient(conn)
-		if err := c.send("AUTH ann pw"); err != nil {
+		c = servertest.NewClient(conn)
+		if err := c.SendLines("AUTH ann pw"); err != nil {
 			return false
 		}
-		reply, err := c.receive()
+		reply, err := c.Next()
 		return err == nil && reply == "OK"
 	})
-	if info := fmt.Sprint(c.do(t, "INFO")); !strings.Contains(info, "\r\nloading:1\r\n") {
+	if info := fmt.Sprint(c.Do(t, "INFO")); !strings.Contains(info, "\r\nloading:1\r\n") {
 		t.Errorf("INFO: %s", info)
 	}
-	if nodes := fmt.Sprint(c.do(t, "MILLRACE NODES")); strings.Count(nodes, " state down ") != 1 {
+	if nodes := fmt.Sprint(c.Do(t, "MILLRACE NODES")); strings.Count(nodes, " state down ") != 1 {
 		t.Errorf("MILLRACE NODES: %s", nodes)
 	}
 	for _, command := range []string{"GET k", "SET k w", "WATCH k", "PING"} {
-		if got := c.do(t, command); got != errReply("LOADING this node is waiting for a quorum: 1 of 2 nodes are reachable") {
+		if got := c.Do(t, command); got != resptest.Error("LOADING this node is waiting for a quorum: 1 of 2 nodes are reachable") {
 			t.Errorf("%s: %v", command, got)
 		}
 	}
-	if got := c.do(t, "CONFIG GET databases"); fmt.Sprint(got) != "[databases 16]" {
+	if got := c.Do(t, "CONFIG GET databases"); fmt.Sprint(got) != "[databases 16]" {
 		t.Errorf("CONFIG GET: %v", got)
 	}
-	must.OK(t, c.send("SHUTDOWN"))
-	if got, err := c.receive(); !errors.Is(err, io.EOF) {
+	must.OK(t, c.SendLines("SHUTDOWN"))
+	if got, err := c.Next(); !errors.Is(err, io.EOF) {
 		t.Errorf("SHUTDOWN: %v, %v", got, err)
 	}
 	if err := left.wait(t); err != nil {
@@ -79,10 +81,10 @@ func TestStartTellsHowMuchItHasRead(t *testing.T) {
 	p := start(t, disk, two)
 	c := dial(t, p)
 	for i := range 400 {
-		c.must(t, fmt.Sprintf("SET k%d v", i))
+		c.Must(t, fmt.Sprintf("SET k%d v", i))
 	}
 	p.stop(t)
-	n, err := OpenFS(disk, testConfig(two), discard)
+	n, err := OpenFS(disk, servertest.Config(two), discard)
 	must.OK(t, err)
 	defer n.Close()
 	says := func(least, limit int) {

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -19,16 +20,16 @@ import (
 func TestStartSaysWhatItFound(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
-	dial(t, p).must(t, "XADD s * f v")
-	log := &heard{}
-	n, err := open(t.Context(), Outside{FS: disk.KillProcess()}, testConfig(), slog.New(slog.NewTextHandler(log, nil)))
+	dial(t, p).Must(t, "XADD s * f v")
+	log := &servertest.Log{}
+	n, err := open(t.Context(), Outside{FS: disk.KillProcess()}, servertest.Config(), slog.New(slog.NewTextHandler(log, nil)))
 	must.OK(t, err)
 	if err := n.Close(); err != nil {
 		t.Error(err)
 	}
-	for _, words := range []string{`msg="data directory opened" version=` + Version + " path=" + dataDir, " start=2 ", " log-entries="} {
-		if !log.has(words) {
-			t.Errorf("does not say %s: %s", words, &log.text)
+	for _, words := range []string{`msg="data directory opened" version=` + Version + " path=" + servertest.DataDir, " start=2 ", " log-entries="} {
+		if !log.Has(words) {
+			t.Errorf("does not say %s: %s", words, log)
 		}
 	}
 }
@@ -41,7 +42,7 @@ func TestSegmentWithoutPermissionComesWithAdvice(t *testing.T) {
 			return syscall.EACCES
 		}
 		return nil
-	}), testConfig()).wait(t)
+	}), servertest.Config()).wait(t)
 	wantMentions(t, "a segment of another user", err, "permission denied", "readable and writable for the user that runs Millrace")
 }
 
@@ -56,7 +57,7 @@ func TestFirstStartMayDieAnywhere(t *testing.T) {
 		rng := rand.New(rand.NewPCG(first, uint64(step)))
 		disk := newDisk()
 		fz := newFreezer(step)
-		p := launch(t, vfs.WithFaults(disk, fz.hook), testConfig(settings))
+		p := launch(t, vfs.WithFaults(disk, fz.hook), servertest.Config(settings))
 		select {
 		case <-fz.reached:
 		case <-p.Ready:
@@ -72,9 +73,9 @@ func TestFirstStartMayDieAnywhere(t *testing.T) {
 		p.stop(t)
 		q := start(t, next, settings)
 		c := dial(t, q)
-		c.must(t, "XADD s * f v")
+		c.Must(t, "XADD s * f v")
 		for name, want := range map[string]string{"stream-node-max-bytes": "777", "stream-node-max-entries": "7"} {
-			if v := pairs(c.must(t, "CONFIG GET "+name))[name]; v != want {
+			if v := pairs(c.Must(t, "CONFIG GET "+name))[name]; v != want {
 				t.Errorf("step %d: %s is %v, want %s", step, name, v, want)
 			}
 		}
@@ -91,7 +92,7 @@ func TestFailedStartIsAnError(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
 	p := start(t, disk)
-	dial(t, p).must(t, "XADD s * f v")
+	dial(t, p).Must(t, "XADD s * f v")
 	hash, _ := p.hash()
 	p.stop(t)
 	for step := 0; ; step++ {
@@ -104,7 +105,7 @@ func TestFailedStartIsAnError(t *testing.T) {
 				return syscall.EIO
 			}
 			return nil
-		}), testConfig())
+		}), servertest.Config())
 		select {
 		case <-q.Ready:
 			if !failed.Load() {
@@ -132,24 +133,24 @@ func TestFailedStartsLeaveNothingBehind(t *testing.T) {
 	for _, takes := range []func(*config.Config){
 		func(c *config.Config) { c.Addr = taken.Addr().String() }, func(c *config.Config) { c.HTTPAddr = taken.Addr().String() },
 	} {
-		if err := launch(t, disk, testConfig(takes)).wait(t); EndingOf(err) != AddressTaken {
+		if err := launch(t, disk, servertest.Config(takes)).wait(t); EndingOf(err) != AddressTaken {
 			t.Fatalf("the first start ended with %v", err)
 		}
-		if _, err := disk.Stat(dataDir); err == nil {
+		if _, err := disk.Stat(servertest.DataDir); err == nil {
 			t.Error("the first start has left a directory")
 		}
 	}
 	p := start(t, disk)
-	dial(t, p).must(t, "XADD s * f v")
+	dial(t, p).Must(t, "XADD s * f v")
 	hash, _ := p.hash()
 	p.stop(t)
 	var before []string
 	for i := range 4 {
-		err := launch(t, disk, testConfig(func(c *config.Config) { c.Addr = taken.Addr().String() })).wait(t)
+		err := launch(t, disk, servertest.Config(func(c *config.Config) { c.Addr = taken.Addr().String() })).wait(t)
 		if EndingOf(err) != AddressTaken {
 			t.Fatalf("ended with %v", err)
 		}
-		files, err := disk.ReadDir(dataDir + "/" + storage.LogDirName)
+		files, err := disk.ReadDir(servertest.DataDir + "/" + storage.LogDirName)
 		must.OK(t, err)
 		if i > 0 && len(files) > len(before) {
 			t.Errorf("start %d has left a file: %q, before %q", i, files, before)
@@ -174,7 +175,7 @@ func TestEndingTellsWhatTheNextStartWillMeet(t *testing.T) {
 		"address for the nodes": {func(c *config.Config) { c.ClusterAddr = taken.Addr().String() }, AddressTaken},
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := launch(t, newDisk(), testConfig(clustered(first), row.set)).wait(t)
+			err := launch(t, newDisk(), servertest.Config(clustered(first), row.set)).wait(t)
 			if got := EndingOf(err); err == nil || got != row.want {
 				t.Errorf("ending %d, want %d: %v", got, row.want, err)
 			}

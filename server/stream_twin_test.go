@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // twin is a simple model of one stream and its group: their state after some of a worker's
@@ -83,16 +85,16 @@ type seen struct {
 }
 
 // look reads from a server all that a twin models.
-func look(t testing.TB, c *client, key string) seen {
+func look(t testing.TB, c *servertest.Client, key string) seen {
 	t.Helper()
-	if err := c.send("EXISTS "+key, "XRANGE "+key+" - +", "XINFO STREAM "+key, "XINFO GROUPS "+key,
+	if err := c.SendLines("EXISTS "+key, "XRANGE "+key+" - +", "XINFO STREAM "+key, "XINFO GROUPS "+key,
 		"XPENDING "+key+" g - + 100000", "TTL "+key); err != nil {
 		t.Fatal(err)
 	}
 	replies := make([]any, 6)
 	for i := range replies {
 		var err error
-		if replies[i], err = c.receive(); err != nil {
+		if replies[i], err = c.Next(); err != nil {
 			t.Fatalf("look at %s: %v", key, err)
 		}
 	}

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/resptest"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // worker has a stream for itself, sends pipelines of commands and knows which of them were
@@ -36,7 +39,7 @@ type step struct {
 func newWorker(n int) *worker { return &worker{key: fmt.Sprint("s", n), twin: newTwin()} }
 
 // work sends that many pipelines, or fewer when the connection ends. It calls between after each.
-func (w *worker) work(c *client, rng *rand.Rand, batches int, between func(batch int)) {
+func (w *worker) work(c *servertest.Client, rng *rand.Rand, batches int, between func(batch int)) {
 	w.steps = append(w.steps, w.create())
 	for b := range batches {
 		for range 1 + rng.IntN(4) {
@@ -91,21 +94,21 @@ func (w *worker) about(e *added, consumer string, n int) step {
 }
 
 // exchange sends the steps that were not sent yet, and waits for their replies.
-func (w *worker) exchange(c *client) bool {
+func (w *worker) exchange(c *servertest.Client) bool {
 	first := w.acked
 	var texts []string
 	for _, s := range w.steps[first:] {
 		texts = append(texts, s.text)
 	}
-	if c.send(texts...) != nil {
+	if c.SendLines(texts...) != nil {
 		return false
 	}
 	for i := first; i < len(w.steps); i++ {
-		v, err := c.receive()
+		v, err := c.Next()
 		if err != nil || w.dead.Load() {
 			return false
 		}
-		if err, bad := v.(errReply); bad && !strings.HasPrefix(string(err), "BUSYGROUP") {
+		if err, bad := v.(resptest.Error); bad && !strings.HasPrefix(string(err), "BUSYGROUP") {
 			return false // an error reply: the commands after it do not count as acknowledged
 		}
 		if e := w.steps[i].entry; e != nil {
@@ -121,7 +124,7 @@ func (w *worker) exchange(c *client) bool {
 
 // check compares the server with the twin. The first least steps must have happened, and further
 // ones may have. The worker continues from the server's state.
-func (w *worker) check(t testing.TB, c *client, least int) {
+func (w *worker) check(t testing.TB, c *servertest.Client, least int) {
 	t.Helper()
 	s := look(t, c, w.key)
 	state := w.twin.clone()

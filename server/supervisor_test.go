@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -52,7 +53,7 @@ func listening(t *testing.T) (heard func(state string)) {
 
 // launchOn is launch for a bubble, in which a node needs a network in memory.
 func launchOn(ctx context.Context, t *testing.T, network *meshtest.Network, fs vfs.FS, change ...func(*config.Config)) *process {
-	c := testConfig(change...)
+	c := servertest.Config(change...)
 	c.Addr, c.Listener = ports.Reserve(t), config.ListenerRedcon
 	c.ProtectedMode = false // an address in memory is not a loopback address
 	return run(t, func() (*Node, error) {
@@ -69,7 +70,7 @@ func TestSupervisorHearsOfTheNode(t *testing.T) {
 		conn, err := network.Dial("client:1")(t.Context(), p.addr)
 		must.OK(t, err)
 		defer conn.Close()
-		newClient(conn).must(t, "CLIENT PAUSE 2000 ALL")
+		servertest.NewClient(conn).Must(t, "CLIENT PAUSE 2000 ALL")
 		heard("STATUS=Clients cannot write here: CLIENT PAUSE is in effect")
 		heard("WATCHDOG=1")
 		heard("STATUS=accepting commands on " + p.addr)

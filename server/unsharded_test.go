@@ -15,27 +15,15 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
-
-// expectLines runs lines of the form "command; command => start of the last reply". With three partitions, the keys b, c and a are in
-// partitions 0, 1 and 2.
-func (cl *client) expectLines(t *testing.T, lines string) {
-	t.Helper()
-	for line := range strings.Lines(strings.TrimSpace(lines)) {
-		sent, want, _ := strings.Cut(strings.TrimSpace(line), " => ")
-		replies := cl.pipe(t, strings.Split(sent, "; "))
-		if got := fmt.Sprint(replies[len(replies)-1]); !strings.HasPrefix(got, want) {
-			t.Errorf("%s: %v, want %s", sent, replies, want)
-		}
-	}
-}
 
 func TestUnshardedDatabaseIsLikeOnePartition(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
-	p := start(t, disk, inPartitions(3))
-	dial(t, p).expectLines(t, `
+	p := start(t, disk, servertest.InPartitions(3))
+	dial(t, p).ExpectLines(t, `
 		MILLRACE DATABASE 1 => sharded
 		MILLRACE DATABASE 16 UNSHARDED => ERR DB index is out of range
 		MILLRACE DATABASE -1 => ERR DB index is out of range
@@ -62,18 +50,18 @@ func TestUnshardedDatabaseIsLikeOnePartition(t *testing.T) {
 		MILLRACE DATABASE 2 SHARDED; MSET a 1 b 2 => CROSSSLOT
 		SET a 1; XQ.TOPIC t => OK`)
 	for _, before := range []string{"PING", "SAVE"} { // from the log, and from snapshots
-		dial(t, p).must(t, before)
+		dial(t, p).Must(t, before)
 		must.OK(t, p.stop(t))
-		p = start(t, disk, inPartitions(3))
-		dial(t, p).expectLines(t, "SELECT 1; MULTI; MGET a b c; EXEC => [[1 <nil> 2]]")
+		p = start(t, disk, servertest.InPartitions(3))
+		dial(t, p).ExpectLines(t, "SELECT 1; MULTI; MGET a b c; EXEC => [[1 <nil> 2]]")
 	}
-	dial(t, p).expectLines(t, "FLUSHALL; SELECT 1; MSET a 1 b 2 => OK")
+	dial(t, p).ExpectLines(t, "FLUSHALL; SELECT 1; MSET a 1 b 2 => OK")
 }
 
 func TestUnshardedDatabaseIsRestoredToMorePartitions(t *testing.T) {
 	t.Parallel()
 	p := start(t, newDisk())
-	dial(t, p).expectLines(t, `
+	dial(t, p).ExpectLines(t, `
 		SELECT 2; XQ.TOPIC t; MILLRACE DATABASE 2 UNSHARDED => ERR database 2 has a topic
 		SELECT 1; MSET a 1 b 2; MILLRACE DATABASE 1 UNSHARDED => OK
 		SELECT 0; MSET a 3 b 4; SWAPDB 0 1 => OK`)
@@ -81,7 +69,7 @@ func TestUnshardedDatabaseIsRestoredToMorePartitions(t *testing.T) {
 	if _, err := Restore(bytes.NewReader(backupOf(t, p)), dir, RestoreOptions{Partitions: 3}); err != nil {
 		t.Fatal(err)
 	}
-	dial(t, start(t, vfs.OS(), func(c *config.Config) { c.Dir = dir })).expectLines(t, `
+	dial(t, start(t, vfs.OS(), func(c *config.Config) { c.Dir = dir })).ExpectLines(t, `
 		MGET a b => [1 2]
 		MSET a 1 b 2 => CROSSSLOT
 		SELECT 1; MULTI; MGET a b; EXEC => [[3 4]]`)
@@ -89,65 +77,65 @@ func TestUnshardedDatabaseIsRestoredToMorePartitions(t *testing.T) {
 
 func TestPartitionsRejectWhatAnOutdatedModeHasRouted(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), inPartitions(3))
+	p := start(t, newDisk(), servertest.InPartitions(3))
 	c, blocked, routed := dial(t, p), dial(t, p), p.partitions.CrossSlotUse.Current
-	must.OK(t, blocked.send("BLPOP a c 0"))
+	must.OK(t, blocked.SendLines("BLPOP a c 0"))
 	p.blocked(t, 1)
 	watcher := dial(t, p)
-	watcher.must(t, "WATCH a")
-	c.must(t, "MILLRACE DATABASE 0 UNSHARDED")
+	watcher.Must(t, "WATCH a")
+	c.Must(t, "MILLRACE DATABASE 0 UNSHARDED")
 	if got := fmt.Sprint(next(t, blocked)); !strings.HasPrefix(got, "TRYAGAIN") {
 		t.Errorf("a client that waits in other partitions got %s", got)
 	}
 	// An entry in partition 0 would correct the router, so each line gets the outdated modes anew.
 	expectWith := func(outdated *keyspace.Sharding, lines ...string) {
 		for _, line := range lines {
-			c.must(t, "DBSIZE")
+			c.Must(t, "DBSIZE")
 			routed.Store(outdated)
-			c.expectLines(t, line+" => TRYAGAIN")
+			c.ExpectLines(t, line+" => TRYAGAIN")
 		}
 	}
 	unsharded := routed.Load()
 	expectWith(nil, "SET a 1", "GET a", "SCAN 0", "MULTI; SET a 1; EXEC", "EVAL return 1 a")
-	watcher.expectLines(t, "SELECT 2; MULTI; SET a 1; EXEC => <nil>")
+	watcher.ExpectLines(t, "SELECT 2; MULTI; SET a 1; EXEC => <nil>")
 	routed.Store(unsharded)
-	c.must(t, "MILLRACE DATABASE 0 SHARDED")
+	c.Must(t, "MILLRACE DATABASE 0 SHARDED")
 	expectWith(unsharded, "GET a", "SCAN 0", "MULTI; DBSIZE; EXEC", "MULTI; SET b 1; SET a 1; EXEC")
-	c.expectLines(t, "DBSIZE => 0")
+	c.ExpectLines(t, "DBSIZE => 0")
 }
 
 func TestSwapDuringModeChangesIsCompleteOrRejected(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "repeats a race; package dbmode tests the exclusion")
 	t.Parallel()
-	standalone := start(t, newDisk(), inPartitions(3))
+	standalone := start(t, newDisk(), servertest.InPartitions(3))
 	swapDuringModeChanges(t, standalone, dial(t, standalone))
-	first := start(t, newDisk(), clustered(nil), inPartitions(3))
+	first := start(t, newDisk(), clustered(nil), servertest.InPartitions(3))
 	swapDuringModeChanges(t, first, dial(t, start(t, newDisk(), clustered(first))))
 }
 
-func swapDuringModeChanges(t *testing.T, p *process, c *client) {
-	c.expectLines(t, "MILLRACE UPGRADE; SET a 1; SET b 1; SET c 1 => OK")
+func swapDuringModeChanges(t *testing.T, p *process, c *servertest.Client) {
+	c.ExpectLines(t, "MILLRACE UPGRADE; SET a 1; SET b 1; SET c 1 => OK")
 	for range 50 {
 		var change sync.WaitGroup
 		change.Go(func() { _ = p.partitions.Modes.Change(1, true) }) // fails if the swap comes first
-		reply := c.do(t, "SWAPDB 0 1")
+		reply := c.Do(t, "SWAPDB 0 1")
 		change.Wait()
 		if reply == "OK" {
-			c.must(t, "SWAPDB 0 1")
+			c.Must(t, "SWAPDB 0 1")
 		}
-		if keys := fmt.Sprint(c.must(t, "DBSIZE")); keys != "3" {
+		if keys := fmt.Sprint(c.Must(t, "DBSIZE")); keys != "3" {
 			t.Fatalf("%s of 3 keys are left after %v", keys, reply)
 		}
-		c.must(t, "MILLRACE DATABASE 1 SHARDED")
+		c.Must(t, "MILLRACE DATABASE 1 SHARDED")
 	}
 }
 
 func TestSplitCheckFindsCommandsThatNameNoSecondKey(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), clustered(nil), inPartitions(1))
+	p := start(t, newDisk(), clustered(nil), servertest.InPartitions(1))
 	waittest.Until(t, "cross-slot use is recorded", p.partitions.CrossSlotUse.CountsScripts)
 	c := dial(t, p)
-	c.expectLines(t, `
+	c.ExpectLines(t, `
 		MILLRACE DATABASE 1 UNSHARDED; SET a 1; COPY a a DB 2; SORT {l} GET {l}*; KEYS *; MILLRACE CHECKSPLIT 0 8000 => []
 		SELECT 1; SORT l GET *; MULTI; KEYS *; EXEC; EVAL redis.call('dbsize') 0; SELECT 0; MILLRACE CHECKSPLIT 0 8000 => []`)
 	for _, row := range [][2]string{
@@ -159,7 +147,7 @@ func TestSplitCheckFindsCommandsThatNameNoSecondKey(t *testing.T) {
 		{"EVAL redis.call('dbsize') 0", "a script that needs all keys for DBSIZE in database 0"},
 		{"SELECT 1; MULTI; FLUSHALL; EXEC", "a transaction with FLUSHALL"},
 	} {
-		c.pipe(t, strings.Split(row[0], "; "))
+		c.Exchange(t, strings.Split(row[0], "; ")...)
 		if got := fmt.Sprint(p.partitions.CrossSlotUse.BrokenBy(hashslot.All, 8000)); !strings.Contains(got, row[1]) {
 			t.Errorf("after %s: %s", row[0], got)
 		}
@@ -169,29 +157,29 @@ func TestSplitCheckFindsCommandsThatNameNoSecondKey(t *testing.T) {
 // A key that arrives between the first check and the prepare must abort the change.
 func TestPrepareFailsInAPartitionWithKeys(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), inPartitions(3))
+	p := start(t, newDisk(), servertest.InPartitions(3))
 	c := dial(t, p)
-	c.expectLines(t, "MILLRACE UPGRADE; SET a 1 => OK")
+	c.ExpectLines(t, "MILLRACE UPGRADE; SET a 1 => OK")
 	if err := p.partitions.Modes.RunInAll(t.Context(), 0, commands.ModeSetArgs(keyspace.Mode{}.Prepared())); err == nil {
 		t.Error("all partitions are prepared")
 	}
-	c.expectLines(t, "MILLRACE DATABASE 0 SHARDED; SET c 2; MGET a c => [1 2]")
+	c.ExpectLines(t, "MILLRACE DATABASE 0 SHARDED; SET c 2; MGET a c => [1 2]")
 }
 
 func TestCrossSlotIsExplainedInTheLogAndTheOverview(t *testing.T) {
 	t.Parallel()
-	log := new(heard)
-	c := dial(t, launchHeard(t, newDisk(), testConfig(inPartitions(3)), log).awaitReady(t))
-	c.expectLines(t, `
+	log := new(servertest.Log)
+	c := dial(t, launchHeard(t, newDisk(), servertest.Config(servertest.InPartitions(3)), log).awaitReady(t))
+	c.ExpectLines(t, `
 		MILLRACE UPGRADE; MSET a 1 c 2 b 3 => CROSSSLOT Keys in request don't hash to the same slot
 		RENAME a b => CROSSSLOT
 		SELECT 2; MULTI; SET a 1; FLUSHALL; EXEC => CROSSSLOT
 		SELECT 3; MULTI; XADD secret{a} * f v; INCR c; EXEC => CROSSSLOT
 		SINTERCARD 2 millrace-import-probe:{a} millrace-import-probe:{c} => CROSSSLOT`)
-	if !log.has(`command=MSET db=0 keys="\"b\" and \"a\"" remedy="Give the keys the same {hash tag}, or use an unsharded`) || log.has("RENAME") {
+	if !log.Has(`command=MSET db=0 keys="\"b\" and \"a\"" remedy="Give the keys the same {hash tag}, or use an unsharded`) || log.Has("RENAME") {
 		t.Error("the log does not have exactly the first error of the database")
 	}
-	if !log.has("FLUSHALL covers all partitions") {
+	if !log.Has("FLUSHALL covers all partitions") {
 		t.Error("the log does not name the command without keys")
 	}
 	const finding = "recently got CROSSSLOT for a transaction (XADD, INCR) in database 3"
@@ -199,8 +187,8 @@ func TestCrossSlotIsExplainedInTheLogAndTheOverview(t *testing.T) {
 		rules    string
 		seesKeys bool
 	}{{"-scan", false}, {"+scan", true}} {
-		c.must(t, "ACL SETUSER default "+row.rules)
-		got := fmt.Sprint(c.must(t, "MILLRACE OVERVIEW"))
+		c.Must(t, "ACL SETUSER default "+row.rules)
+		got := fmt.Sprint(c.Must(t, "MILLRACE OVERVIEW"))
 		if !strings.Contains(got, finding) || strings.Contains(got, "secret") != row.seesKeys {
 			t.Errorf("%s: %.600s", row.rules, got)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -36,7 +37,7 @@ func (d *stallingDisk) Write(b []byte) (int, error) { return len(b), d.hook(vfs.
 func startWithStallingDisk(t *testing.T, nodes, faulty int) (*process, *stallingDisk) {
 	disk, all := &stallingDisk{t: t}, make([]*process, nodes)
 	for i, member := range founding(t, nodes) {
-		c := testConfig(func(c *config.Config) { c.Addr = ports.Reserve(t) })
+		c := servertest.Config(func(c *config.Config) { c.Addr = ports.Reserve(t) })
 		if nodes > 1 {
 			member(c)
 			c.Partitions = 1
@@ -80,21 +81,21 @@ func TestNodeWithStalledDiskStops(t *testing.T) {
 			t.Parallel()
 			p, disk := startWithStallingDisk(t, row.nodes, row.faulty)
 			c := dial(t, p)
-			c.must(t, "SET k first")
+			c.Must(t, "SET k first")
 			disk.stalls.Store(true)
 			if row.pending != "" {
-				must.OK(t, c.send(row.pending))
+				must.OK(t, c.SendLines(row.pending))
 				waittest.Until(t, "the disk is stalled", func() bool { return p.watchdog.check() != nil })
 			}
 			if row.stop == signal {
 				p.Cancel()
 			} else {
-				must.OK(t, dial(t, p).send(row.stop))
+				must.OK(t, dial(t, p).SendLines(row.stop))
 			}
 			if err := p.wait(t); EndingOf(err) != DiskStalled {
 				t.Fatalf("the node ended with %v", err)
 			}
-			if reply, _ := c.receive(); reply == "OK" && row.nodes == 1 {
+			if reply, _ := c.Next(); reply == "OK" && row.nodes == 1 {
 				t.Errorf("%s was acknowledged", row.pending)
 			}
 			waittest.Until(t, "the node no longer listens", func() bool {
@@ -113,7 +114,7 @@ func TestOpeningAStalledDiskCanBeCanceled(t *testing.T) {
 			<-t.Context().Done()
 			return vfs.ErrStopped
 		})
-		if _, err := OpenOn(ctx, Outside{FS: fs}, testConfig(), discard); EndingOf(err) != DiskStalled {
+		if _, err := OpenOn(ctx, Outside{FS: fs}, servertest.Config(), discard); EndingOf(err) != DiskStalled {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -129,7 +130,7 @@ func TestWatchdogWaitsOnlyForADiskThatMakesProgress(t *testing.T) {
 		{sync: time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := watchdog{life: newLifecycle(dataDir)}
+			w := watchdog{life: newLifecycle(servertest.DataDir)}
 			fs, _ := w.watch(vfs.WithFaults(newDisk(), func(vfs.Op) error {
 				time.Sleep(row.sync)
 				return vfs.ErrSkip
@@ -139,7 +140,7 @@ func TestWatchdogWaitsOnlyForADiskThatMakesProgress(t *testing.T) {
 			}
 			err := w.run(t.Context(), func() error {
 				for range 10 {
-					must.OK(t, fs.SyncDir(dataDir))
+					must.OK(t, fs.SyncDir(servertest.DataDir))
 				}
 				return nil
 			})

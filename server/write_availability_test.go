@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -34,18 +36,18 @@ func TestNodeSaysWhetherClientsCanWrite(t *testing.T) {
 		disk := newDisk()
 		p := start(t, disk, segments(2<<20))
 		c := dial(t, p)
-		c.must(t, "SET k v")
+		c.Must(t, "SET k v")
 		p.comesTo(t, overview.WritesReady)
 		disk.SetLimit(disk.Used())
 		for {
-			if _, refused := c.do(t, "SET k "+strings.Repeat("x", 100<<10)).(errReply); refused {
+			if _, refused := c.Do(t, "SET k "+strings.Repeat("x", 100<<10)).(resptest.Error); refused {
 				break
 			}
 		}
 		p.comesTo(t, overview.WritesNoDisk)
 		disk.SetLimit(0)
 		p.comesTo(t, overview.WritesReady)
-		c.must(t, "SET k v")
+		c.Must(t, "SET k v")
 	})
 	t.Run("frozen disk", func(t *testing.T) {
 		t.Parallel()
@@ -53,13 +55,13 @@ func TestNodeSaysWhetherClientsCanWrite(t *testing.T) {
 		p := start(t, vfs.WithFaults(newDisk(), fz.hook))
 		c := dial(t, p)
 		fz.in(0)
-		must.OK(t, c.send("SET k v"))
+		must.OK(t, c.SendLines("SET k v"))
 		p.comesTo(t, overview.WritesNoDisk)
 		if why := p.collector.Health.Writes().Why; !strings.Contains(why, "has not responded") {
 			t.Error(why)
 		}
 		fz.release()
-		if _, err := c.receive(); err != nil {
+		if _, err := c.Next(); err != nil {
 			t.Fatal(err)
 		}
 		p.comesTo(t, overview.WritesReady)
@@ -68,21 +70,21 @@ func TestNodeSaysWhetherClientsCanWrite(t *testing.T) {
 		t.Parallel()
 		p := start(t, newDisk())
 		c := dial(t, p)
-		c.must(t, "CONFIG SET maxmemory 1mb")
+		c.Must(t, "CONFIG SET maxmemory 1mb")
 		p.comesTo(t, overview.WritesNoMemory)
-		if reply := fmt.Sprint(c.do(t, "SET k v")); !strings.HasPrefix(reply, "OOM") {
+		if reply := fmt.Sprint(c.Do(t, "SET k v")); !strings.HasPrefix(reply, "OOM") {
 			t.Error(reply)
 		}
-		c.must(t, "CONFIG SET maxmemory 0")
+		c.Must(t, "CONFIG SET maxmemory 0")
 		p.comesTo(t, overview.WritesReady)
 	})
 	t.Run("pause and stop", func(t *testing.T) {
 		t.Parallel()
 		p := start(t, newDisk())
 		c := dial(t, p)
-		c.must(t, "CLIENT PAUSE 600000 WRITE")
+		c.Must(t, "CLIENT PAUSE 600000 WRITE")
 		p.comesTo(t, overview.WritesPaused)
-		c.must(t, "CLIENT UNPAUSE")
+		c.Must(t, "CLIENT UNPAUSE")
 		p.comesTo(t, overview.WritesReady)
 		p.stop(t)
 		p.comesTo(t, overview.WritesStop)
@@ -94,7 +96,7 @@ func TestClusterSaysWhetherClientsCanWrite(t *testing.T) {
 	t.Parallel()
 	nodes, disks := threeNodes(t, segments(1<<20), func(c *config.Config) { c.Partitions = 1 })
 	c := dial(t, nodes[0])
-	c.must(t, "SET k v")
+	c.Must(t, "SET k v")
 	for _, p := range nodes {
 		p.comesTo(t, overview.WritesReady)
 	}
@@ -104,7 +106,7 @@ func TestClusterSaysWhetherClientsCanWrite(t *testing.T) {
 		disk.SetLimit(disk.Used())
 	}
 	waittest.Until(t, "a change is refused", func() bool {
-		reply, _ := c.do(t, "SET k "+strings.Repeat("x", 100<<10)).(errReply)
+		reply, _ := c.Do(t, "SET k "+strings.Repeat("x", 100<<10)).(resptest.Error)
 		return strings.HasPrefix(string(reply), "MISCONF")
 	})
 	nodes[0].comesTo(t, overview.WritesFewDisks)
@@ -121,7 +123,7 @@ func TestClusterSaysWhetherClientsCanWrite(t *testing.T) {
 	nodes[1].stop(t)
 	nodes[0].comesTo(t, overview.WritesNoLeader)
 	nodes[0].stop(t)
-	alone, err := OpenFS(disks[0], testConfig(segments(1<<20), clustered(nil), func(c *config.Config) { c.Partitions = 1 }), discard)
+	alone, err := OpenFS(disks[0], servertest.Config(segments(1<<20), clustered(nil), func(c *config.Config) { c.Partitions = 1 }), discard)
 	must.OK(t, err)
 	run(t, func() (*Node, error) { return alone, nil })
 	waittest.Until(t, "it waits for the others", func() bool {
@@ -139,7 +141,7 @@ func TestSilenceIsNoticed(t *testing.T) {
 	p.pulse.began = time.Now().Add(-time.Hour) // it has no answer since then
 	p.pulse.mu.Unlock()
 	p.comesTo(t, overview.WritesHang)
-	dial(t, p).must(t, "CLIENT PAUSE 600000 ALL")
+	dial(t, p).Must(t, "CLIENT PAUSE 600000 ALL")
 	if err := p.answers(t.Context(), time.Second); err != nil {
 		t.Error(err)
 	}
@@ -148,24 +150,24 @@ func TestSilenceIsNoticed(t *testing.T) {
 // The log has one line when clients can't write any more, and one when they can.
 func TestLogSaysWhenClientsCannotWrite(t *testing.T) {
 	t.Parallel()
-	log := &heard{}
+	log := &servertest.Log{}
 	disk := newDisk()
-	p := run(t, func() (*Node, error) { return OpenFS(disk, testConfig(), slog.New(slog.NewTextHandler(log, nil))) }).awaitReady(t)
+	p := run(t, func() (*Node, error) {
+		return OpenFS(disk, servertest.Config(), slog.New(slog.NewTextHandler(log, nil)))
+	}).awaitReady(t)
 	c := dial(t, p)
-	c.must(t, "CLIENT PAUSE 600000 WRITE")
+	c.Must(t, "CLIENT PAUSE 600000 WRITE")
 	waittest.Until(t, "the log says it", func() bool {
-		return log.has(`level=WARN msg="writes are unavailable on this node" code=node-writes-unavailable why="CLIENT PAUSE is in effect`)
+		return log.Has(`level=WARN msg="writes are unavailable on this node" code=node-writes-unavailable why="CLIENT PAUSE is in effect`)
 	})
 	since := func() time.Time { return p.collector.Report().Nodes[0].RefusedSince }
 	if at := since(); at.IsZero() || !at.Equal(since()) {
 		t.Errorf("clients can't write since %v, then since %v", at, since())
 	}
-	c.must(t, "CLIENT UNPAUSE")
-	waittest.Until(t, "the log says that it is over", func() bool { return log.has(`msg="node is accepting writes again" after=`) })
+	c.Must(t, "CLIENT UNPAUSE")
+	waittest.Until(t, "the log says that it is over", func() bool { return log.Has(`msg="node is accepting writes again" after=`) })
 	waittest.Until(t, "the overview says so, too", func() bool { return since().IsZero() })
-	log.mu.Lock()
-	defer log.mu.Unlock()
-	if n := strings.Count(log.text.String(), "writes are unavailable on this node") + strings.Count(log.text.String(), "node is accepting writes"); n != 2 {
-		t.Errorf("%d lines: %s", n, &log.text)
+	if n := strings.Count(log.String(), "writes are unavailable on this node") + strings.Count(log.String(), "node is accepting writes"); n != 2 {
+		t.Errorf("%d lines: %s", n, log)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 func TestOnlyNewZeroLimitsAreRejected(t *testing.T) {
@@ -15,11 +16,11 @@ func TestOnlyNewZeroLimitsAreRejected(t *testing.T) {
 	for level, inScript := range map[uint32]string{5: "OK", 6: "MAXAGE 0 needs ACKED"} {
 		c := dial(t, run(t, func() (*Node, error) {
 			outside := Outside{FS: newDisk(), Table: commandstest.TableAt(level)}
-			return OpenOn(t.Context(), outside, testConfig(inPartitions(2)), slog.New(slog.DiscardHandler))
+			return OpenOn(t.Context(), outside, servertest.Config(servertest.InPartitions(2)), slog.New(slog.DiscardHandler))
 		}).awaitReady(t))
-		c.must(t, "XQ.TOPIC topic SHARDS 2")
+		c.Must(t, "XQ.TOPIC topic SHARDS 2")
 		for _, key := range []string{"jobs", "topic"} {
-			c.expect(t, strings.ReplaceAll(`
+			c.Expect(t, strings.ReplaceAll(`
 				XADD @ * k a
 				XQ.SET @ MAXAGE 0 => MAXAGE 0 needs ACKED
 				XQ.SET @ MAXBYTES 0 PERSHARD => MAXBYTES 0 needs ACKED
@@ -30,7 +31,7 @@ func TestOnlyNewZeroLimitsAreRejected(t *testing.T) {
 				XQ.ALTER @ UNSET ACKED MAXAGE => OK
 				XLEN @ => 1`, "@", key))
 		}
-		c.expect(t, `
+		c.Expect(t, `
 			MULTI
 			XQ.SET jobs ACKED
 			XQ.ALTER jobs MAXBYTES 0
@@ -47,17 +48,17 @@ func TestOnlyNewZeroLimitsAreRejected(t *testing.T) {
 		stored := []string{"s"} // by the script
 		if level == 6 {
 			stored = []string{"jobs", "topic"}
-			c.must(t, "XQ.SET jobs MAXAGE 0 FORCE")
-			c.must(t, "XQ.SET topic MAXAGE 0 FORCE")
+			c.Must(t, "XQ.SET jobs MAXAGE 0 FORCE")
+			c.Must(t, "XQ.SET topic MAXAGE 0 FORCE")
 		}
 		for _, key := range stored {
-			c.expect(t, strings.ReplaceAll(`
+			c.Expect(t, strings.ReplaceAll(`
 				XQ.ALTER @ REFUSE 5 PERSHARD => OK
 				XQ.ALTER @ MAXBYTES 0 PERSHARD => MAXBYTES 0 needs ACKED
 				XQ.INFO @ => MAXAGE 0 REFUSE 5`, "@", key))
 		}
 		waittest.Until(t, "the overview names them", func() bool {
-			return strings.Count(fmt.Sprint(c.must(t, "MILLRACE OVERVIEW")), `"retention-zero"`) == len(stored)
+			return strings.Count(fmt.Sprint(c.Must(t, "MILLRACE OVERVIEW")), `"retention-zero"`) == len(stored)
 		})
 	}
 }

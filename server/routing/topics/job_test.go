@@ -1,4 +1,4 @@
-package server
+package topics_test
 
 import (
 	"fmt"
@@ -8,23 +8,14 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/nodetest"
+	"github.com/millrace-io/millrace/server/servertest"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-// runningJobs gives a queue with a history four running jobs, in different shards of a topic. The
-// result replaces KEY, #0 to #3 with their IDs, and @ with 1 KiB of text.
-func runningJobs(t *testing.T, c *client, key string) func(string) string {
-	c.must(t, "XQ.SET "+key+" GROUP g ACKWAIT 9000000 HISTORY 9000000")
-	words := []string{"KEY", key, "@", strings.Repeat("x", 1024)}
-	for i := range 4 {
-		words = append(words, fmt.Sprint("#", i), c.must(t, fmt.Sprint("XADD ", key, " * k ", i)).(string))
-		c.must(t, "XREADGROUP GROUP g c BLOCK 0 STREAMS "+key+" >")
-	}
-	return strings.NewReplacer(words...).Replace
-}
-
 func TestTopicRecordsItsJobs(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		c.expect(t, runningJobs(t, c, "t")(`
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, servertest.RunningJobs(t, c, "t")(`
 			XQ.TOUCH t g c IDS 1 #0 PROGRESS @x => the progress has 1025 bytes
 			XQ.ACK t g #0 fine #1 `+strings.Repeat("@", 65)+` => the limit is 65536
 			XQ.ACK t g #0 fine #1 => each ID needs a result
@@ -58,8 +49,8 @@ func TestTopicRecordsItsJobs(t *testing.T) {
 }
 
 func TestTopicRecordsTheFailuresThatAWorkerHandles(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		c.expect(t, runningJobs(t, c, "t")(`
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, servertest.RunningJobs(t, c, "t")(`
 			XQ.TOUCH t g c IDS 2 #0 #1 ERROR boom => exactly one ID
 			XQ.NACK t g c FATAL IDS 2 #0 #1 DEADID 7-7 => exactly one ID
 			XQ.TOUCH t g c IDS 1 #1 ERROR @@
@@ -70,15 +61,15 @@ func TestTopicRecordsTheFailuresThatAWorkerHandles(t *testing.T) {
 }
 
 func TestTopicFindsAJobByName(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		c.expect(t, "XQ.SET t GROUP g ACKWAIT 9000000 HISTORY 9000000\nXQ.JOB t g NAME n => unknown")
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, "XQ.SET t GROUP g ACKWAIT 9000000 HISTORY 9000000\nXQ.JOB t g NAME n => unknown")
 		for i, value := range []string{"1", "3", "0"} {
-			c.must(t, "XQ.SCHEDULE t n IN 1 * k "+value)
-			waittest.Until(t, "the job is added", func() bool { return fmt.Sprint(c.must(t, "XLEN t")) == fmt.Sprint(i+1) })
-			latest := c.must(t, "XREVRANGE t + - COUNT 1").([]any)[0].([]any)[0]
-			c.expect(t, fmt.Sprint("XQ.JOB t g NAME n => id ", latest, " state waiting"))
+			c.Must(t, "XQ.SCHEDULE t n IN 1 * k "+value)
+			waittest.Until(t, "the job is added", func() bool { return fmt.Sprint(c.Must(t, "XLEN t")) == fmt.Sprint(i+1) })
+			latest := c.Must(t, "XREVRANGE t + - COUNT 1").([]any)[0].([]any)[0]
+			c.Expect(t, fmt.Sprint("XQ.JOB t g NAME n => id ", latest, " state waiting"))
 		}
-		c.expect(t, `
+		c.Expect(t, `
 			XQ.SCHEDULE t n AT 9999999999999 * k 3
 			XQ.SCHEDULE t n AT 9999999999998 * k 2
 			XQ.JOB t g NAME n => scheduled .*due 9999999999998`)
@@ -86,15 +77,15 @@ func TestTopicFindsAJobByName(t *testing.T) {
 }
 
 func TestTopicReportsTheShortestHistoryOfItsShards(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		_, c := startVersion(t, newDisk(), nil, 1)
-		c.expect(t, "XQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
-		fill := runningJobs(t, c, "t")
-		c.expect(t, fill("XQ.INFO t => history-jobs 0 history-bytes 0 history-since 0\nXACK t g #0"))
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		_, c := nodetest.StartVersion(t, vfs.NewMem(), nil, 1)
+		c.Expect(t, "XQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
+		fill := servertest.RunningJobs(t, c, "t")
+		c.Expect(t, fill("XQ.INFO t => history-jobs 0 history-bytes 0 history-since 0\nXACK t g #0"))
 		time.Sleep(time.Second)
-		c.must(t, fill("XACK t g #1"))
-		finished := c.must(t, fill("XQ.JOB t g #1")).([]any)[11]
-		c.expect(t, fmt.Sprint("XQ.INFO t => history-jobs 2 history-bytes 64 history-since ", finished))
+		c.Must(t, fill("XACK t g #1"))
+		finished := c.Must(t, fill("XQ.JOB t g #1")).([]any)[11]
+		c.Expect(t, fmt.Sprint("XQ.INFO t => history-jobs 2 history-bytes 64 history-since ", finished))
 	})
 }
 
@@ -112,27 +103,27 @@ func TestTopicWaitsForAJob(t *testing.T) {
 	} {
 		for _, restarts := range []bool{false, true} {
 			t.Run(fmt.Sprint(row[0], ", restarts ", restarts), func(t *testing.T) {
-				disk := newDisk()
-				p := start(t, disk, inPartitions(2))
-				c := dial(t, p)
-				c.expect(t, "XQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
-				fill := runningJobs(t, c, "t")
-				c.expect(t, fill("XQ.JOB t g #1 BLOCK 1 => running\nMULTI\nXQ.JOB t g #1 BLOCK 0\nEXEC => running"))
+				disk := vfs.NewMem()
+				p := nodetest.Start(t, disk, servertest.InPartitions(2))
+				c := nodetest.Dial(t, p)
+				c.Expect(t, "XQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
+				fill := servertest.RunningJobs(t, c, "t")
+				c.Expect(t, fill("XQ.JOB t g #1 BLOCK 1 => running\nMULTI\nXQ.JOB t g #1 BLOCK 0\nEXEC => running"))
 				if restarts {
-					must.OK(t, p.stop(t))
-					p = start(t, disk, inPartitions(2))
+					must.OK(t, p.Stop(t))
+					p = nodetest.Start(t, disk, servertest.InPartitions(2))
 				}
-				waiter := dial(t, p)
-				id := fmt.Sprint(waiter.must(t, "CLIENT ID"))
-				must.OK(t, waiter.send(fill("XQ.JOB t g #1 BLOCK 0")))
-				p.blocked(t, 1)
+				waiter := nodetest.Dial(t, p)
+				id := fmt.Sprint(waiter.Must(t, "CLIENT ID"))
+				must.OK(t, waiter.SendLines(fill("XQ.JOB t g #1 BLOCK 0")))
+				p.AwaitBlocked(t, 1)
 				if row[0] == "disconnect" {
 					waiter.Close()
 				} else {
-					dial(t, p).expect(t, strings.Replace(fill(row[0]), "WAITER", id, 1))
-					waiter.expectNext(t, row[1])
+					nodetest.Dial(t, p).Expect(t, strings.Replace(fill(row[0]), "WAITER", id, 1))
+					waiter.ExpectNext(t, row[1])
 				}
-				p.blocked(t, 0)
+				p.AwaitBlocked(t, 0)
 			})
 		}
 	}

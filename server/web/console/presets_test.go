@@ -1,16 +1,20 @@
 //go:build !nohttp
 
-package server
+package console_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/server/nodetest"
+	"github.com/millrace-io/millrace/server/servertest"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 func TestUserPresetsDoTheirJobs(t *testing.T) {
-	p := start(t, newDisk(), onHTTP("auto"))
-	console, admin := p.reader(t, ""), dial(t, p)
+	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	console, admin := p.Reader(t, ""), nodetest.Dial(t, p)
 	for _, row := range []struct{ preset, allowed, denied string }{
 		{"write", `MULTI; XADD KEY 1 f v; XADD KEY 2 f v; EXEC; XGROUP CREATE KEY g 0;
 			XQ.SET KEY GROUP g ACKWAIT 60000 DEADLETTER 1 {KEY}.dead`, "XADD {carts}.dead * f v; FLUSHALL"},
@@ -20,20 +24,20 @@ func TestUserPresetsDoTheirJobs(t *testing.T) {
 		{"look", "XRANGE KEY - +; XQ.INFO KEY g; XQ.JOB KEY g 1-0", "XACK KEY g 1-0"},
 	} {
 		form := "/users?keys=orders:*&user=" + row.preset + "&may=" + row.preset
-		admin.do(t, submatches(console.source(form, nil), `name="command" value="([^"]+)"`)[0]+" >x")
-		console.says(console.open(form, nil), "These are the current permissions.", true)
-		c := dial(t, p)
-		c.do(t, "AUTH "+row.preset+" x")
+		admin.Do(t, submatches(console.Source(form, nil), `name="command" value="([^"]+)"`)[0]+" >x")
+		console.Says(console.Open(form, nil), "These are the current permissions.", true)
+		c := nodetest.Dial(t, p)
+		c.Do(t, "AUTH "+row.preset+" x")
 		for _, lines := range []string{row.allowed, row.denied} {
 			for line := range strings.SplitSeq(strings.ReplaceAll(lines, "KEY", "orders:new"), ";") {
-				reply := fmt.Sprint(c.run(t, strings.Fields(line)...))
+				reply := fmt.Sprint(c.DoWords(t, strings.Fields(line)...))
 				if strings.Contains(reply, "NOPERM") != (lines == row.denied) || strings.Contains(reply, "ERR") {
 					t.Errorf("%s: %s: %s", row.preset, line, reply)
 				}
 			}
 		}
 	}
-	if n := fmt.Sprint(admin.do(t, "XLEN {orders:new}.dead")); n != "1" {
+	if n := fmt.Sprint(admin.Do(t, "XLEN {orders:new}.dead")); n != "1" {
 		t.Errorf("%s dead letters", n)
 	}
 }

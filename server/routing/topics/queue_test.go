@@ -1,4 +1,4 @@
-package server
+package topics_test
 
 import (
 	"strings"
@@ -6,12 +6,14 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/nodetest"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 func TestTopicRedrivesBesideAFullShard(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		ids := c.must(t, "XADD t * k 3").(string) + " " + c.must(t, "XADD t * k 0").(string)
-		c.expect(t, `
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		ids := c.Must(t, "XADD t * k 3").(string) + " " + c.Must(t, "XADD t * k 0").(string)
+		c.Expect(t, `
 			XQ.SET t GROUP g ACKWAIT 9000000 DEADLETTER 1 dead
 			XADD dead * k 3 of another-group
 			XREADGROUP GROUP g c STREAMS t >
@@ -19,12 +21,12 @@ func TestTopicRedrivesBesideAFullShard(t *testing.T) {
 			XDEL t `+ids+`
 			XQ.SET t MAXLEN 1 PERSHARD
 			XADD t * k 3 is live`)
-		reply := c.must(t, "XQ.REDRIVE dead t g - +").([]any)
+		reply := c.Must(t, "XQ.REDRIVE dead t g - +").([]any)
 		if reply[1] != int64(1) {
 			t.Fatalf("got %v, want one moved", reply)
 		}
 		next := reply[0].(string)
-		c.expect(t, `
+		c.Expect(t, `
 			XRANGE dead `+next+` `+next+` => k 3 dead-stream
 			XQ.REDRIVE dead t g `+next+` + => ^FULL
 			XREADGROUP GROUP g c NOACK STREAMS t > => is live
@@ -33,8 +35,8 @@ func TestTopicRedrivesBesideAFullShard(t *testing.T) {
 }
 
 func TestTopicKeepsTheOrderAfterAReconnect(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		c.expect(t, `
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, `
 			XQ.SET t GROUP g ACKWAIT 9000000 EXCLUSIVE
 			XREADGROUP GROUP g c STREAMS t > => nil
 			XREADGROUP GROUP g c STREAMS t 0
@@ -49,19 +51,19 @@ func TestTopicKeepsTheOrderAfterAReconnect(t *testing.T) {
 }
 
 func TestTopicWakesWorkersAfterASeek(t *testing.T) {
-	onTopic(t, func(t *testing.T, p *process, c *client) {
-		c.expect(t, "XADD t * k 1\nXGROUP SETID t g $\nXQ.SET t GROUP g ACKWAIT 9000000")
-		worker := dial(t, p)
-		must.OK(t, worker.send("XREADGROUP GROUP g c BLOCK 0 STREAMS t >"))
-		p.blocked(t, 1)
-		c.must(t, "XGROUP SETID t g 0")
-		worker.expectNext(t, "k 1")
+	onTopic(t, func(t *testing.T, p *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, "XADD t * k 1\nXGROUP SETID t g $\nXQ.SET t GROUP g ACKWAIT 9000000")
+		worker := nodetest.Dial(t, p)
+		must.OK(t, worker.SendLines("XREADGROUP GROUP g c BLOCK 0 STREAMS t >"))
+		p.AwaitBlocked(t, 1)
+		c.Must(t, "XGROUP SETID t g 0")
+		worker.ExpectNext(t, "k 1")
 	})
 }
 
 func TestAlterValidatesSettingsOfAMissingGroupOfATopic(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		c.expect(t, `
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, `
 			XQ.ALTER t GROUP missing ACKWAIT 1000 BATCH 2 => BATCH needs ORDERBY
 			XQ.ALTER t GROUP missing ACKWAIT 1000 DEADLETTER 1 dead => ^NOGROUP
 			EXISTS dead => ^0$`)
@@ -69,23 +71,23 @@ func TestAlterValidatesSettingsOfAMissingGroupOfATopic(t *testing.T) {
 }
 
 func TestQueueSettingsRespectMaxMemory(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		name := strings.Repeat("x", 1000)
-		c.expect(t, "XGROUP CREATE s g 0 MKSTREAM\nXQ.TOPIC dead SHARDS 4 KEY k")
+		c.Expect(t, "XGROUP CREATE s g 0 MKSTREAM\nXQ.TOPIC dead SHARDS 4 KEY k")
 		for _, key := range []string{"s", "t"} {
-			c.must(t, "XQ.SET "+key+" GROUP g FILTER "+name+" "+name)
+			c.Must(t, "XQ.SET "+key+" GROUP g FILTER "+name+" "+name)
 		}
-		c.must(t, "CONFIG SET maxmemory 1mb")
-		waittest.Until(t, "memory is full", func() bool { return c.do(t, "SET k v") != "OK" })
+		c.Must(t, "CONFIG SET maxmemory 1mb")
+		waittest.Until(t, "memory is full", func() bool { return c.Do(t, "SET k v") != "OK" })
 		for _, key := range []string{"s", "t"} {
-			c.expect(t, strings.NewReplacer("@", name, "KEY", key).Replace(`
+			c.Expect(t, strings.NewReplacer("@", name, "KEY", key).Replace(`
 				XQ.SET KEY GROUP g FILTER @ @
 				XQ.ALTER KEY GROUP g FILTER @ @ FILTER k @ => ^OOM
 				XQ.SET KEY GROUP g ACKWAIT 1000 ORDERBY k
 				XQ.SET KEY MAXAGE 1000
 				XREADGROUP GROUP g new STREAMS KEY >`))
 		}
-		c.expect(t, strings.ReplaceAll(`
+		c.Expect(t, strings.ReplaceAll(`
 			XQ.SET t GROUP g ACKWAIT 1000 DEADLETTER 1 dead
 			XQ.SET s GROUP g ACKWAIT 1000 ORDERBY @@ => ^OOM
 			XQ.ALTER s GROUP g DEADLETTER 1 {s}@@ => ^OOM
@@ -103,9 +105,9 @@ func TestQueueSettingsRespectMaxMemory(t *testing.T) {
 }
 
 func TestDeadLettersKeepFlowingAfterTheirTopicIsDeleted(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		id := c.must(t, "XADD t * k 2").(string)
-		c.expect(t, `
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		id := c.Must(t, "XADD t * k 2").(string)
+		c.Expect(t, `
 			XQ.SET t GROUP g ACKWAIT 9000000 DEADLETTER 5 dead
 			XGROUP CREATE dead alerts 0
 			XADD dead IDMP p 1 * k old

@@ -1,4 +1,4 @@
-package server
+package topics_test
 
 import (
 	"fmt"
@@ -10,13 +10,16 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/nodetest"
+	"github.com/millrace-io/millrace/server/servertest"
+	"github.com/millrace-io/millrace/storage/vfs"
 	"github.com/millrace-io/millrace/streams"
 )
 
 // topicTwin sends the same commands to a topic, and to a plain stream of the same name in another database.
 type topicTwin struct {
 	t            *testing.T
-	topic, plain *client
+	topic, plain *servertest.Client
 	ids          []string
 }
 
@@ -25,16 +28,16 @@ func TestTopicBehavesLikeItsPlainTwin(t *testing.T) {
 	t.Parallel()
 	var twins []*topicTwin
 	for _, partitions := range []int{1, 3} {
-		p := start(t, newDisk(), inPartitions(partitions))
-		tw := &topicTwin{t: t, topic: dial(t, p), plain: dial(t, p)}
-		tw.plain.must(t, "SELECT 1")
+		p := nodetest.Start(t, vfs.NewMem(), servertest.InPartitions(partitions))
+		tw := &topicTwin{t: t, topic: nodetest.Dial(t, p), plain: nodetest.Dial(t, p)}
+		tw.plain.Must(t, "SELECT 1")
 		twins = append(twins, tw)
 	}
 	rapid.Check(t, func(rt *rapid.T) {
 		tw := twins[rapid.IntRange(0, 1).Draw(rt, "node")]
 		tw.ids = []string{"0-0", "5-999"}
 		tw.same(rt, "DEL s")
-		tw.topic.must(t, fmt.Sprint("XQ.TOPIC s KEY k SHARDS ", 1<<rapid.IntRange(0, 3).Draw(rt, "shards")))
+		tw.topic.Must(t, fmt.Sprint("XQ.TOPIC s KEY k SHARDS ", 1<<rapid.IntRange(0, 3).Draw(rt, "shards")))
 		tw.same(rt, "XGROUP CREATE s g 0 MKSTREAM")
 		tw.add(rt)
 		rt.Repeat(map[string]func(*rapid.T){
@@ -47,7 +50,7 @@ func TestTopicBehavesLikeItsPlainTwin(t *testing.T) {
 }
 
 func (tw *topicTwin) same(rt *rapid.T, command string) any {
-	got, want := comparableReply(command, tw.topic.do(tw.t, command)), comparableReply(command, tw.plain.do(tw.t, command))
+	got, want := comparableReply(command, tw.topic.Do(tw.t, command)), comparableReply(command, tw.plain.Do(tw.t, command))
 	if !reflect.DeepEqual(got, want) {
 		rt.Fatalf("%s:\ntopic  %v\nstream %v", command, got, want)
 	}
@@ -99,13 +102,13 @@ func (tw *topicTwin) add(rt *rapid.T) {
 		adds = append(adds, fmt.Sprintf("XADD s * k %d n %d", key, len(adds)%3))
 	}
 	copies := map[string]string{}
-	for i, id := range tw.topic.pipelined(tw.t, adds...) {
+	for i, id := range tw.topic.Exchange(tw.t, adds...) {
 		ids = append(ids, id.(string))
 		copies[ids[i]] = strings.Replace(adds[i], "*", ids[i], 1)
 	}
 	slices.SortFunc(ids, compareIDs)
 	for _, id := range ids {
-		tw.plain.must(tw.t, copies[id])
+		tw.plain.Must(tw.t, copies[id])
 	}
 	tw.ids = append(tw.ids, ids...)
 	tw.oneOf(rt, "XRANGE s - +", "XREVRANGE s + - COUNT #n", "XREAD STREAMS s $", "XREAD STREAMS s +", "XINFO STREAM s")
@@ -136,7 +139,7 @@ func (tw *topicTwin) regroup(rt *rapid.T) {
 // deliver reads all new entries. The topic may choose any of them for a reply.
 func (tw *topicTwin) deliver(rt *rapid.T) {
 	count := rapid.IntRange(1, 12).Draw(rt, "count")
-	want := entriesRead(tw.plain.must(tw.t, "XREADGROUP GROUP g ann STREAMS s >"))
+	want := entriesRead(tw.plain.Must(tw.t, "XREADGROUP GROUP g ann STREAMS s >"))
 	var got []any
 	byID := func(a, b any) int { return compareIDs(a.([]any)[0].(string), b.([]any)[0].(string)) }
 	for more := true; more; {
@@ -144,7 +147,7 @@ func (tw *topicTwin) deliver(rt *rapid.T) {
 		if len(got) < len(want) && count%2 == 0 {
 			block = "BLOCK 0"
 		}
-		page := entriesRead(tw.topic.must(tw.t, fmt.Sprintf("XREADGROUP GROUP g ann COUNT %d %s STREAMS s >", count, block)))
+		page := entriesRead(tw.topic.Must(tw.t, fmt.Sprintf("XREADGROUP GROUP g ann COUNT %d %s STREAMS s >", count, block)))
 		if len(page) > count || !slices.IsSortedFunc(page, byID) {
 			rt.Fatalf("COUNT %d returns %v", count, page)
 		}
@@ -162,8 +165,8 @@ func (tw *topicTwin) claim(rt *rapid.T) {
 
 // lag compares with XQ.INFO, because XINFO GROUPS of a plain stream has no lag where Redis has none.
 func (tw *topicTwin) lag(rt *rapid.T) {
-	got := tw.topic.must(tw.t, "XINFO GROUPS s").([]any)[0].([]any)
-	want := tw.plain.must(tw.t, "XQ.INFO s g").([]any)[11].([]any)[0].([]any)
+	got := tw.topic.Must(tw.t, "XINFO GROUPS s").([]any)[0].([]any)
+	want := tw.plain.Must(tw.t, "XQ.INFO s g").([]any)[11].([]any)[0].([]any)
 	if got[5] != want[13] || got[11] != want[7] {
 		rt.Fatalf("pending or lag differs:\ntopic  %v\nstream %v", got, want)
 	}
@@ -174,20 +177,4 @@ func entriesRead(reply any) []any {
 		return nil
 	}
 	return reply.([]any)[0].([]any)[1].([]any)
-}
-
-// pipelined sends commands in one piece, and returns their replies.
-func (cl *client) pipelined(t *testing.T, commands ...string) (replies []any) {
-	t.Helper()
-	if err := cl.send(commands...); err != nil {
-		t.Fatal(err)
-	}
-	for range commands {
-		reply, err := cl.receive()
-		if err != nil {
-			t.Fatal(err)
-		}
-		replies = append(replies, reply)
-	}
-	return replies
 }

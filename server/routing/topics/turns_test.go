@@ -1,4 +1,4 @@
-package server
+package topics_test
 
 import (
 	"fmt"
@@ -9,11 +9,13 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/nodetest"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // fillWide creates the topic w of 16 shards with the groups g and h. For each of the given shards, it
 // adds 30 entries of a new tenant.
-func fillWide(t *testing.T, c *client, settings string, shards ...int) {
+func fillWide(t *testing.T, c *servertest.Client, settings string, shards ...int) {
 	script := "XQ.TOPIC w KEY k\nXGROUP CREATE w g 0\nXGROUP CREATE w h 0\nXQ.SET w GROUP g " + settings
 	tenant := 0
 	for _, shard := range shards {
@@ -21,14 +23,14 @@ func fillWide(t *testing.T, c *client, settings string, shards ...int) {
 		}
 		script += strings.Repeat(fmt.Sprint("\nXADD w * k ", tenant), 30)
 	}
-	c.expect(t, script)
+	c.Expect(t, script)
 }
 
 // servedTenants counts the entries of each tenant.
 type servedTenants map[any]int
 
-func (s servedTenants) read(t *testing.T, c *client, groupAndConsumer string, count int) {
-	for _, e := range entriesRead(c.must(t, fmt.Sprintf("XREADGROUP GROUP %s COUNT %d STREAMS w >", groupAndConsumer, count))) {
+func (s servedTenants) read(t *testing.T, c *servertest.Client, groupAndConsumer string, count int) {
+	for _, e := range entriesRead(c.Must(t, fmt.Sprintf("XREADGROUP GROUP %s COUNT %d STREAMS w >", groupAndConsumer, count))) {
 		s[e.([]any)[1].([]any)[1]]++
 	}
 }
@@ -43,7 +45,7 @@ func (s servedTenants) wantEqual(t *testing.T, tenants, tolerance int) {
 var allShards = slices.Collect(topic.Span{Last: 15}.Each)
 
 func TestTopicKeepsTurnsForEachGroup(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		fillWide(t, c, "", allShards...)
 		fast, slow := servedTenants{}, servedTenants{}
 		for i := range 32 {
@@ -57,7 +59,7 @@ func TestTopicKeepsTurnsForEachGroup(t *testing.T) {
 }
 
 func TestTopicKeepsTurnsForEachExclusiveConsumer(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		fillWide(t, c, "ACKWAIT 9000000 EXCLUSIVE\nXREADGROUP GROUP g ann STREAMS w >\nXREADGROUP GROUP g bob STREAMS w >", allShards...)
 		fast, slow := servedTenants{}, servedTenants{}
 		for range 24 {
@@ -73,7 +75,7 @@ func TestTopicKeepsTurnsForEachExclusiveConsumer(t *testing.T) {
 
 func TestTopicServesTenantsEqually(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; TestTopicKeepsTurnsForEachGroup runs the same goroutines")
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		for _, shards := range [][]int{{4, 5}, {3, 4}, {0, 0, 0, 0, 1, 9}} {
 			for _, count := range []int{1, 4} {
 				fillWide(t, c, "ACKWAIT 9000000 FAIRBY k", shards...)
@@ -82,7 +84,7 @@ func TestTopicServesTenantsEqually(t *testing.T) {
 					served.read(t, c, "g ann", count)
 				}
 				served.wantEqual(t, len(shards), 2+count)
-				c.must(t, "DEL w")
+				c.Must(t, "DEL w")
 			}
 		}
 	})
@@ -90,17 +92,17 @@ func TestTopicServesTenantsEqually(t *testing.T) {
 
 // The reads of a pipeline join in one log entry.
 func TestTopicServesACrowdOfExclusiveConsumers(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		const consumers = 20
 		script := "ACKWAIT 9000000 EXCLUSIVE"
 		for i := range consumers {
 			script += fmt.Sprintf("\nXREADGROUP GROUP g c%d STREAMS w > => nil", i)
 		}
 		fillWide(t, c, script)
-		c.expect(t, strings.Repeat("XADD w * f v\n", len(allShards)))
+		c.Expect(t, strings.Repeat("XADD w * f v\n", len(allShards)))
 		served := 0
 		for i := range consumers {
-			served += min(len(entriesRead(c.must(t, fmt.Sprintf("XREADGROUP GROUP g c%d STREAMS w >", i)))), 1)
+			served += min(len(entriesRead(c.Must(t, fmt.Sprintf("XREADGROUP GROUP g c%d STREAMS w >", i)))), 1)
 		}
 		if served != len(allShards) {
 			t.Errorf("%d consumers got a shard", served)
@@ -110,21 +112,21 @@ func TestTopicServesACrowdOfExclusiveConsumers(t *testing.T) {
 
 // A retry needs a reply of its own, and must get one although another shard always has a job.
 func TestTopicRetriesBesideABusyShard(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		const read = "XREADGROUP GROUP g c COUNT 100 STREAMS t >"
-		c.must(t, "XQ.SET t GROUP g ACKWAIT 9000000 EXCLUSIVE")
+		c.Must(t, "XQ.SET t GROUP g ACKWAIT 9000000 EXCLUSIVE")
 		for _, keys := range [][2]string{{"0", "3"}, {"2", "1"}} {
-			failed := c.must(t, "XADD t * k "+keys[0]).(string)
-			c.expect(t, read+"\nXQ.NACK t g c FAIL DELAY 0 IDS 1 "+failed+" => 1")
+			failed := c.Must(t, "XADD t * k "+keys[0]).(string)
+			c.Expect(t, read+"\nXQ.NACK t g c FAIL DELAY 0 IDS 1 "+failed+" => 1")
 			delivered := false
 			for i := 0; i < 1000 && !delivered; i++ {
-				c.must(t, "XADD t * k "+keys[1])
-				delivered = strings.Contains(fmt.Sprint(c.must(t, read)), failed+" ")
+				c.Must(t, "XADD t * k "+keys[1])
+				delivered = strings.Contains(fmt.Sprint(c.Must(t, read)), failed+" ")
 			}
 			if !delivered {
 				t.Errorf("the retry of key %s starves", keys[0])
 			}
-			c.must(t, "XACK t g "+failed)
+			c.Must(t, "XACK t g "+failed)
 		}
 	})
 }

@@ -1,16 +1,22 @@
 //go:build !nohttp
 
-package server
+package console_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/millrace-io/millrace/server/nodetest"
+	"github.com/millrace-io/millrace/server/servertest"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
 
 // jobConsole starts a node with the queue g of the stream s. Of its jobs, 1-0 is dead, 2-0 done,
 // 3-0 retrying and 4-0 running.
-func jobConsole(t *testing.T, options string) (*process, *client, *reader) {
+func jobConsole(t *testing.T, options string) (*nodetest.Node, *servertest.Client, *servertest.Reader) {
 	t.Parallel()
-	p := start(t, newDisk(), onHTTP("auto"))
-	c := dial(t, p)
-	c.expect(t, `XGROUP CREATE s g 0 MKSTREAM
+	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	c := nodetest.Dial(t, p)
+	c.Expect(t, `XGROUP CREATE s g 0 MKSTREAM
 		XQ.SET s GROUP g ACKWAIT 600000 DEADLETTER 5 {s}.dead`+options+`
 		XADD s 1 f v
 		XADD s 2 f v
@@ -22,7 +28,7 @@ func jobConsole(t *testing.T, options string) (*process, *client, *reader) {
 		XQ.NACK s g ann FAIL IDS 1 3-0 ERROR <hr>failed`+"\xff"+`
 		XQ.TOUCH s g ann IDS 1 4-0 PROGRESS <hr>half
 		ACL SETUSER guest on >x ~s +@all -xdel`)
-	return p, c, p.reader(t, "")
+	return p, c, p.Reader(t, "")
 }
 
 const jobPath = "/job?key=s&group=g&id="
@@ -41,39 +47,39 @@ func TestConsoleShowsAndCancelsJobs(t *testing.T) {
 		"/entry?key=none&id=2-0": {"Not found"},
 		"/group?key=s&group=g":   {`<hr>failed\xff`, "/job?db=0&group=g&key=s&id=3-0"},
 	} {
-		r.shows(path, texts...)
-		r.says(r.source(path, nil), "<hr>", false)
+		r.Shows(path, texts...)
+		r.Says(r.Source(path, nil), "<hr>", false)
 	}
-	r.says(r.open(jobPath+"2-0", nil), "Cancel job", false)
-	r.says(p.reader(t, "guest:x").open(jobPath+"4-0", nil), "Cancel job", false)
+	r.Says(r.Open(jobPath+"2-0", nil), "Cancel job", false)
+	r.Says(p.Reader(t, "guest:x").Open(jobPath+"4-0", nil), "Cancel job", false)
 
 	const cancel = "/job/cancel?key=s&group=g"
-	r.submits(cancel, "id=2-0&yes=1", "Failed: job 2-0 has already finished")
-	r.submits(cancel, "id=4-0", "for all consumer groups")
-	r.submits(cancel, "id=4-0&yes=1", "Cancelled job 4-0.")
-	r.shows(jobPath+"4-0", ">Cancelled<")
-	r.shows("/entry?key=s&id=4-0", ">Cancelled<")
-	r.shows("/group?key=s&group=g", ">cancelled<")
+	r.Submits(cancel, "id=2-0&yes=1", "Failed: job 2-0 has already finished")
+	r.Submits(cancel, "id=4-0", "for all consumer groups")
+	r.Submits(cancel, "id=4-0&yes=1", "Cancelled job 4-0.")
+	r.Shows(jobPath+"4-0", ">Cancelled<")
+	r.Shows("/entry?key=s&id=4-0", ">Cancelled<")
+	r.Shows("/group?key=s&group=g", ">cancelled<")
 }
 
 func TestConsoleNeverCallsADeadLetterDone(t *testing.T) {
 	p, c, r := jobConsole(t, "")
 	const entry = "/entry?key=s&id=1-0"
-	r.shows(entry, ">Dead-lettered<", "<hr>fatal")
-	r.shows(jobPath+"1-0", ">Dead-lettered<", "keeps no history")
-	r.shows(jobPath+"2-0", ">Unknown<")
+	r.Shows(entry, ">Dead-lettered<", "<hr>fatal")
+	r.Shows(jobPath+"1-0", ">Dead-lettered<", "keeps no history")
+	r.Shows(jobPath+"2-0", ">Unknown<")
 
-	guest := p.reader(t, "guest:x") // may not read the dead letters
-	guest.shows(entry, ">Unknown<")
-	c.must(t, "ACL SETUSER guest -xq.job")
-	guest.shows(entry, "Not pending", "or dead-lettered")
-	guest.shows("/group?key=s&group=g", "/entry?db=0&key=s&id=3-0")
+	guest := p.Reader(t, "guest:x") // may not read the dead letters
+	guest.Shows(entry, ">Unknown<")
+	c.Must(t, "ACL SETUSER guest -xq.job")
+	guest.Shows(entry, "Not pending", "or dead-lettered")
+	guest.Shows("/group?key=s&group=g", "/entry?db=0&key=s&id=3-0")
 
-	c.must(t, "DEL {s}.dead")
-	r.shows(entry, ">Unknown<")
-	c.must(t, "XQ.SET s GROUP g")
-	r.shows(entry, "Not pending")
-	r.shows(jobPath+"1-0", "not a work queue")
+	c.Must(t, "DEL {s}.dead")
+	r.Shows(entry, ">Unknown<")
+	c.Must(t, "XQ.SET s GROUP g")
+	r.Shows(entry, "Not pending")
+	r.Shows(jobPath+"1-0", "not a work queue")
 }
 
 func TestConsoleSetsKeepsAndEndsTheHistory(t *testing.T) {
@@ -89,13 +95,13 @@ func TestConsoleSetsKeepsAndEndsTheHistory(t *testing.T) {
 		{"wait=8&history=", " ACKWAIT 8000 HISTORY 0", "all finished jobs"},
 	} {
 		command := "XQ.SET s GROUP g" + step.options
-		r.shows(form+"&"+step.fields, "<code>"+command+"</code>")
-		r.submits(apply, "command="+command, step.asks)
-		r.submits(apply, "yes=1&command="+command, "Applied")
+		r.Shows(form+"&"+step.fields, "<code>"+command+"</code>")
+		r.Submits(apply, "command="+command, step.asks)
+		r.Submits(apply, "yes=1&command="+command, "Applied")
 		if step.options != "" {
-			r.shows(form, "These are the current settings.</p></td>")
+			r.Shows(form, "These are the current settings.</p></td>")
 		}
 	}
-	r.shows(form+"&wait=8&history=0", "These are the current settings.</p></td>")
-	c.expect(t, `XQ.INFO s g => \[ACKWAIT 8000\]`)
+	r.Shows(form+"&wait=8&history=0", "These are the current settings.</p></td>")
+	c.Expect(t, `XQ.INFO s g => \[ACKWAIT 8000\]`)
 }

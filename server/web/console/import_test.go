@@ -1,6 +1,6 @@
 //go:build !nohttp
 
-package server
+package console_test
 
 import (
 	"fmt"
@@ -11,59 +11,61 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/nodetest"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 // An import reports to one node. The others show its move and take orders for it, and show a user what that user may know.
 func TestConsoleOfAnyNodeHasTheMove(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
-	nodes, _ := threeNodes(t, onHTTP("auto"))
-	importer := dial(t, nodes[0])
+	nodes, _ := nodetest.ThreeNodes(t, servertest.OnHTTP("auto"))
+	importer := nodetest.Dial(t, nodes[0])
 	report := func(stage string) string {
 		t.Helper()
 		text := `{"id":"a","name":"old","stage":"` + stage + `","in_step":true,"clients":1,"programs":[{"name":"checkout","clients":1}],` +
 			`"error":"a value","left_behind":[{"kind":"values of a module","count":1,"examples":["cfg:ui"]}]}`
-		must.OK(t, importer.sendWords("MILLRACE", "MOVEREPORT", text))
-		order, err := importer.receive()
+		must.OK(t, importer.SendWords("MILLRACE", "MOVEREPORT", text))
+		order, err := importer.Next()
 		must.OK(t, err)
 		return fmt.Sprint(order)
 	}
-	importer.must(t, "ACL SETUSER guest on >x ~* +@read +@connection +millrace|overview")
-	admin, guest := nodes[1].reader(t, ""), nodes[2].reader(t, "guest:x")
-	admin.says(admin.open("/", nil), `href="/moving"`, false)
-	admin.says(admin.open("/moving", nil), "No import from Redis is running", true)
+	importer.Must(t, "ACL SETUSER guest on >x ~* +@read +@connection +millrace|overview")
+	admin, guest := nodes[1].Reader(t, ""), nodes[2].Reader(t, "guest:x")
+	admin.Says(admin.Open("/", nil), `href="/moving"`, false)
+	admin.Says(admin.Open("/moving", nil), "No import from Redis is running", true)
 	// The node takes an import for gone when a page has taken longer than it may be silent. The next report brings it back.
-	shows := func(r *reader, path string, form url.Values, text string) (page string) {
+	shows := func(r *servertest.Reader, path string, form url.Values, text string) (page string) {
 		t.Helper()
 		waittest.Until(t, path+" says "+text, func() bool {
 			report("following")
-			page = r.open(path, form)
+			page = r.Open(path, form)
 			return strings.Contains(page, text)
 		})
 		return page
 	}
-	admin.says(shows(admin, "/", nil, "The import from old is in sync."), `href="/moving">Import`, true)
+	admin.Says(shows(admin, "/", nil, "The import from old is in sync."), `href="/moving">Import`, true)
 	all, brief := shows(admin, "/moving", nil, "You can cut over now"), shows(guest, "/moving", nil, "You can cut over now")
 	for _, text := range []string{"checkout", "cfg:ui", "a value", "/moving/switch", "/moving/stop"} {
-		admin.says(all, text, true)
-		guest.says(brief, text, false)
+		admin.Says(all, text, true)
+		guest.Says(brief, text, false)
 	}
 	form := url.Values{"id": {"a"}, "name": {"old"}, "to": {"/moving"}}
-	guest.says(guest.open("/moving/switch", form), "Failed: ", true)
+	guest.Says(guest.Open("/moving/switch", form), "Failed: ", true)
 	shows(admin, "/moving/forget", form, "Failed: ")
 	shows(admin, "/moving/stop", form, "Stop the import from old?")
 	if order := report("following"); order != "" {
 		t.Errorf("nothing was ordered, and the import gets %q", order)
 	}
 	waittest.Until(t, "the import is told to switch", func() bool {
-		admin.open("/moving/switch", form)
+		admin.Open("/moving/switch", form)
 		return report("following") == "switch"
 	})
 	report("moved")
-	admin.says(admin.open("/moving/forget", form), "No import from Redis is running", true)
+	admin.Says(admin.Open("/moving/forget", form), "No import from Redis is running", true)
 
-	must.OK(t, importer.sendWords("MILLRACE", "MOVEREPORT", strings.Repeat(" ", 64<<10+1)))
-	if reply, err := importer.receive(); !strings.Contains(fmt.Sprint(reply), "the limit is 65536 bytes") {
+	must.OK(t, importer.SendWords("MILLRACE", "MOVEREPORT", strings.Repeat(" ", 64<<10+1)))
+	if reply, err := importer.Next(); !strings.Contains(fmt.Sprint(reply), "the limit is 65536 bytes") {
 		t.Errorf("%v, %v", reply, err)
 	}
 }

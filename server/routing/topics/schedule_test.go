@@ -1,15 +1,17 @@
-package server
+package topics_test
 
 import (
 	"fmt"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/server/nodetest"
+	"github.com/millrace-io/millrace/server/servertest"
 )
 
 func TestTopicKeepsOneRecurringScheduleOfAName(t *testing.T) {
-	onTopic(t, func(t *testing.T, _ *process, c *client) {
-		c.expect(t, `
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, `
 			XQ.SCHEDULE t a AT 9000000000000 EVERY 5000 * k 3 => ^1$
 			XQ.SCHEDULE t a NX AT 9000000000001 EVERY 5000 * k 2 => ^0$
 			XQ.SCHEDULED t - + => ^..a 9000000000000 5000 .k 3...$
@@ -40,16 +42,16 @@ func TestTopicKeepsOneRecurringScheduleOfAName(t *testing.T) {
 }
 
 func TestTopicKeepsOneScheduleOfConcurrentSenders(t *testing.T) {
-	onTopic(t, func(t *testing.T, p *process, c *client) {
-		senders := []*client{dial(t, p), dial(t, p), dial(t, p), dial(t, p)}
+	onTopic(t, func(t *testing.T, p *nodetest.Node, c *servertest.Client) {
+		senders := []*servertest.Client{nodetest.Dial(t, p), nodetest.Dial(t, p), nodetest.Dial(t, p), nodetest.Dial(t, p)}
 		for round := range 10 {
 			for k, s := range senders {
-				must.OK(t, s.send(fmt.Sprintf("XQ.SCHEDULE t a%d IN 9000000 EVERY 5000 * k %d", round/2, k)))
+				must.OK(t, s.SendLines(fmt.Sprintf("XQ.SCHEDULE t a%d IN 9000000 EVERY 5000 * k %d", round/2, k)))
 			}
 			for _, s := range senders {
-				s.expectNext(t, "^[01]$")
+				s.ExpectNext(t, "^[01]$")
 			}
-			if all := c.must(t, "XQ.SCHEDULED t - +").([]any); len(all) != round/2+1 {
+			if all := c.Must(t, "XQ.SCHEDULED t - +").([]any); len(all) != round/2+1 {
 				t.Fatal(round, all)
 			}
 		}
@@ -59,7 +61,7 @@ func TestTopicKeepsOneScheduleOfConcurrentSenders(t *testing.T) {
 // Nodes of the previous version cannot search their shards for a name.
 func TestTopicSchedulesInOneShardBelowTheLevelOfSpans(t *testing.T) {
 	t.Parallel()
-	dial(t, upgradedFrom(t, 4)).expect(t, `
+	nodetest.Dial(t, nodetest.UpgradedFrom(t, 4)).Expect(t, `
 		XQ.TOPIC t SHARDS 4 KEY k
 		XQ.SCHEDULE t a IN 9000000 EVERY 5000 * k 3 => ^1$
 		XQ.SCHEDULE t a IN 9000000 EVERY 5000 * k 2 => ^1$`)

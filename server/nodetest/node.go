@@ -1,0 +1,82 @@
+package nodetest
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/inprocess"
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// Node is a running node. It stops when its test ends.
+type Node struct {
+	*inprocess.Process
+	log *servertest.Log
+}
+
+// Start starts a node, and waits until it is ready.
+func Start(t testing.TB, disk vfs.FS, change ...func(*config.Config)) *Node {
+	t.Helper()
+	return startOn(t, server.Outside{FS: disk}, servertest.Config(change...))
+}
+
+func startOn(t testing.TB, o server.Outside, c *config.Config) *Node {
+	t.Helper()
+	log := new(servertest.Log)
+	log.PrintOnFailure(t)
+	main := inprocess.Open(func(ctx context.Context) (inprocess.Node, error) {
+		return server.OpenOn(ctx, o, c, slog.New(slog.NewTextHandler(log, nil)))
+	})
+	return &Node{inprocess.Start(t, main).AwaitReady(t), log}
+}
+
+// StartVersion starts a standalone node in a bubble, and connects to it. A nil table means the current version.
+func StartVersion(t *testing.T, disk vfs.FS, table *commands.Table, partitions int) (*Node, *servertest.Client) {
+	network := meshtest.New()
+	settings := servertest.Config(servertest.InPartitions(partitions), servertest.InBubble)
+	n := startOn(t, server.Outside{FS: disk, Table: table, Listen: network.Listen}, settings)
+	conn, err := network.Dial("client:1")(t.Context(), n.Addr)
+	must.OK(t, err)
+	t.Cleanup(func() { conn.Close() })
+	return n, servertest.NewClient(conn)
+}
+
+// Dial connects to a node until the test ends.
+func Dial(t testing.TB, n *Node) *servertest.Client {
+	t.Helper()
+	return servertest.Dial(t, n.Addr)
+}
+
+var httpAddr = regexp.MustCompile(`over HTTP" addr=(\S+)`)
+
+// Reader returns a user of the node's console. login is user:password, or empty.
+func (n *Node) Reader(t *testing.T, login string) *servertest.Reader {
+	t.Helper()
+	var found []string
+	waittest.Until(t, "the node serves HTTP", func() bool {
+		found = httpAddr.FindStringSubmatch(n.log.String())
+		return found != nil
+	})
+	return servertest.NewReader(t, found[1], login)
+}
+
+// AwaitBlocked waits until that many clients are blocked.
+func (n *Node) AwaitBlocked(t testing.TB, want int) {
+	t.Helper()
+	c := Dial(t, n)
+	defer c.Close()
+	waittest.Until(t, fmt.Sprint(want, " clients block"), func() bool {
+		return strings.Contains(c.Must(t, "INFO clients").(string), fmt.Sprintf("\nblocked_clients:%d\r", want))
+	})
+}
