@@ -25,10 +25,12 @@
 //	go test ./integration/sim -run Sim -args -seed 7 -again 20       one seed, 20 times
 //	go test -timeout 3h ./integration/sim -run Sim -args -seeds 100000 -faults 8
 //
+// A test uses one thread. With TEST_SUITE set, as in the gate, the tests run in several processes.
+//
 // A seed reproduces the commands and the faults, but not the order in which goroutines run within one instant of simulated time, so a
 // rare failure may need -again. A failed run saves its trace (the faults and the nodes' logs, in order) and its history in the
 // directory that the failure message names.
 //
-// Not covered: the epoll listener and TLS (see package integration), the operating system's files and sockets (storage/vfs,
+// Not covered: the epoll listener and TLS (see integration/standalone), the operating system's files and sockets (storage/vfs,
 // integration/chaos), slow disks and CPUs (only the network takes time here), and frozen processes.
 package sim

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"os"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -9,5 +10,5 @@ import (
 func TestMain(m *testing.M) {
 	suite.Tune()
 	suite.Serialize()
-	m.Run()
+	os.Exit(suite.RunInProcesses(m))
 }
