@@ -24,14 +24,14 @@ jobs:
         GIT_CONFIG_KEY_0: safe.directory
         GIT_CONFIG_VALUE_0: "*"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # tests build the earlier releases
       - uses: ./.github/actions/tools
       - run: make ${{ matrix.target }} FOR=2h
         env:
           TMPDIR: /var/tmp
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: ${{ matrix.target }}-failures
