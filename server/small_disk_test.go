@@ -37,7 +37,7 @@ func addUntilFull(t *testing.T, c *servertest.Client, mebibytes int) int {
 	value := make([]byte, (1<<20)/perMebibyte*3/4)
 	for i := range mebibytes * perMebibyte {
 		rand.Read(value)
-		reply := c.Do(t, fmt.Sprintf("XADD %c * f %s", 'a'+i%2, base64.StdEncoding.EncodeToString(value)))
+		reply := c.DoWords(t, "XADD", []string{"a", "b"}[i%2], "*", "f", base64.StdEncoding.EncodeToString(value))
 		if strings.Contains(fmt.Sprint(reply), "MISCONF") {
 			return i / perMebibyte
 		}

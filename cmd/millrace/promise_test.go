@@ -37,7 +37,9 @@ func TestPromisedNamesStay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	present := map[string]bool{}
 	for _, line := range there {
+		present[line] = true
 		if strings.HasPrefix(line, "json of ") && (strings.Contains(line, ", : ") || strings.Contains(line, ".: ")) {
 			t.Errorf("a field has no name: %s", line)
 		}
@@ -54,7 +56,7 @@ func TestPromisedNamesStay(t *testing.T) {
 			continue
 		}
 		known[line] = true
-		if corrected[line] == "" && !slices.ContainsFunc(there, func(l string) bool { return satisfies(line, l) }) {
+		if corrected[line] == "" && !present[line] && !slices.ContainsFunc(there, func(l string) bool { return satisfies(line, l) }) {
 			t.Errorf("promised under %s and gone, or not the same any more: %s%s", version, line, replacementOf(line, there))
 		}
 	}

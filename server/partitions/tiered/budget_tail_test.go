@@ -1,8 +1,8 @@
 package tiered_test
 
 import (
+	"bytes"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -21,9 +21,9 @@ func withLargeNode(t *testing.T, streamMemory string, test func(*testing.T, *nod
 
 // addSteadily adds so many MiB in entries of 4 KiB, round-robin to the streams, at 10 MiB a second.
 func (n *node) addSteadily(mib, streams int, options string) {
-	value := strings.Repeat("v", 4<<10-32)
+	value := bytes.Repeat([]byte("v"), 4<<10-32)
 	for i := range mib * 256 {
-		n.do(fmt.Sprintf("XADD s%d %s * f %s", i%streams, options, value))
+		n.doArgs(append(bytes.Fields(fmt.Appendf(nil, "XADD s%d %s * f", i%streams, options)), value)...)
 		if i%256 == 255 {
 			time.Sleep(100 * time.Millisecond)
 		}

@@ -68,7 +68,10 @@ func (n *node) apply(request commands.Request) (reply []byte, err error) {
 }
 
 func (n *node) do(line string) string {
-	args := bytes.Fields([]byte(line))
+	return n.doArgs(bytes.Fields([]byte(line))...)
+}
+
+func (n *node) doArgs(args ...[]byte) string {
 	command, _ := table.Resolve(args)
 	reply, _ := n.apply(commands.Request{Command: command, Args: args})
 	return string(reply)
