@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/messaging/millracetest"
@@ -72,10 +72,9 @@ func TestClusterCommandsOverTLS(t *testing.T) {
 
 // addUsers creates users with all permissions and one more rule each. It returns a client of the
 // default user.
-func addUsers(t *testing.T, addr string, rules map[string]string) *redis.Client {
+func addUsers(t *testing.T, addr string, rules map[string]string) goredis.Client {
 	t.Helper()
-	admin := redis.NewClient(&redis.Options{Addr: addr})
-	t.Cleanup(func() { admin.Close() })
+	admin := goredis.New(t, goredis.Options{Addr: addr})
 	for user, rule := range rules {
 		if err := admin.ACLSetUser(t.Context(), user, "on", "~*", "+@all", rule).Err(); err != nil {
 			t.Fatal(err)

@@ -14,9 +14,9 @@ import (
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
-	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/backup/backuptest"
@@ -55,7 +55,7 @@ func newBucket(t *testing.T) *bucket {
 
 func (b *bucket) at(path string) string { return "s3://bucket/" + path + "?endpoint=" + b.endpoint }
 
-func readOnly(t *testing.T, c *redis.Client, words string) {
+func readOnly(t *testing.T, c goredis.Client, words string) {
 	t.Helper()
 	if err := c.Set(t.Context(), "refused", 1, 0).Err(); err == nil || !strings.HasPrefix(err.Error(), words) {
 		t.Errorf("a change gets %v, want %s", err, words)
@@ -64,7 +64,7 @@ func readOnly(t *testing.T, c *redis.Client, words string) {
 
 // awaitArchived returns the output of log dump as soon as it contains words. Starting the binary is
 // expensive, so it runs only once for each file that the node has archived.
-func awaitArchived(t *testing.T, c *redis.Client, words string, args ...string) (out string) {
+func awaitArchived(t *testing.T, c goredis.Client, words string, args ...string) (out string) {
 	t.Helper()
 	dumped := ""
 	waittest.Until(t, words+" in the archive", func() bool {

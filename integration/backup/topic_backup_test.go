@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -20,7 +21,7 @@ import (
 
 // fillOrders creates the topic orders, with 60 entries in three of its four shards, most of them cold. The group billing has read 40,
 // of which 2 are pending. The group audit has read and acknowledged 5, out of order. It returns the entries.
-func fillOrders(t *testing.T, c *redis.Client) []redis.XMessage {
+func fillOrders(t *testing.T, c goredis.Client) []redis.XMessage {
 	do := func(line string) { node.MustDo(t, c, redisconn.Args(strings.Fields(line))...) }
 	add := func(from, to int) {
 		for n := from; n < to; n++ {
@@ -52,12 +53,12 @@ func fillOrders(t *testing.T, c *redis.Client) []redis.XMessage {
 	return ordersOf(t, c)
 }
 
-func ordersOf(t *testing.T, c *redis.Client) []redis.XMessage {
+func ordersOf(t *testing.T, c goredis.Client) []redis.XMessage {
 	return must.Get(c.XRange(t.Context(), "orders", "-", "+").Result())(t)
 }
 
 // unaudited reads the rest of the group audit, and returns the numbers of the entries.
-func unaudited(t *testing.T, c *redis.Client) map[any]bool {
+func unaudited(t *testing.T, c goredis.Client) map[any]bool {
 	numbers := map[any]bool{}
 	args := &redis.XReadGroupArgs{Group: "audit", Consumer: "bob", Streams: []string{"orders", ">"}, Block: -1, NoAck: true}
 	for _, e := range must.Get(c.XReadGroup(t.Context(), args).Result())(t)[0].Messages {
@@ -66,7 +67,7 @@ func unaudited(t *testing.T, c *redis.Client) map[any]bool {
 	return numbers
 }
 
-func sameReplies(t *testing.T, c, source *redis.Client, lines ...string) {
+func sameReplies(t *testing.T, c, source goredis.Client, lines ...string) {
 	t.Helper()
 	for _, line := range lines {
 		args := redisconn.Args(strings.Fields(line))
@@ -97,7 +98,7 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 	node.Prints(t, in("backup"), "backup", "--addr", p.Addr, "--to", in("backup"))
 	owed := unaudited(t, source)
 
-	losesNothing := func(t *testing.T, c *redis.Client) (repeated int) {
+	losesNothing := func(t *testing.T, c goredis.Client) (repeated int) {
 		t.Helper()
 		if billing := must.Get(c.XInfoGroups(t.Context(), "orders").Result())(t)[1]; billing.Pending != 2 || billing.Lag != 20 {
 			t.Errorf("the group is %+v", billing)

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -159,7 +160,7 @@ func TestCLIChangesNoMoreThanItSays(t *testing.T) {
 			return redisconn.New(socket, waittest.Patience), err
 		}}
 		ctx := sh.T.Context()
-		session, err := server.Connect(ctx, sh.Options().Addr)
+		session, err := server.Connect(ctx, goredis.Addr(sh.Client))
 		must.OK(sh, err)
 		defer session.Close()
 		a := admin.Admin{Session: session, Confirm: func(string) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
 // A node is killed while a client is blocked waiting to claim a pending entry. After the restart the entry is still pending. A newly
@@ -15,7 +16,7 @@ func TestKillWhileAClientWaitsToClaim(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	p := node.NewServer(t, dir)
-	c := p.Client()
+	c := goredis.Full(p.Client())
 	w := worker{t: t, c: c}
 	w.fill("jobs", 2)
 	w.deliver("dead", 1)
@@ -24,7 +25,7 @@ func TestKillWhileAClientWaitsToClaim(t *testing.T) {
 	cut := make(chan error, 1)
 	go func() {
 		// This client does not reconnect after the kill.
-		alone := node.PatientClient(&redis.Options{Addr: p.Addr, MaxRetries: -1})
+		alone := goredis.Patient(&redis.Options{Addr: p.Addr, MaxRetries: -1})
 		defer alone.Close()
 		cut <- alone.XReadGroup(t.Context(), args).Err()
 	}()
@@ -37,7 +38,7 @@ func TestKillWhileAClientWaitsToClaim(t *testing.T) {
 	}
 
 	p = node.NewServer(t, dir)
-	c = p.Client()
+	c = goredis.Full(p.Client())
 	w = worker{t: t, c: c}
 	sum, err := c.XPending(t.Context(), "jobs", "crew").Result()
 	node.CheckResult(t, "XPENDING", sum, err, &redis.XPending{Count: 2, Lower: "1-1", Higher: "1-2", Consumers: map[string]int64{"dead": 2}})

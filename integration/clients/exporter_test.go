@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -54,9 +55,9 @@ func TestRedisExporter(t *testing.T) {
 func compareExporter(t *testing.T, program string) (p *node.Server, has []string) {
 	t.Helper()
 	p = node.NewServer(t, t.TempDir())
-	c := node.PatientClient(&redis.Options{Addr: redistest.Start(t)})
+	c := goredis.Patient(&redis.Options{Addr: redistest.Start(t)})
 	t.Cleanup(func() { c.Close() })
-	for _, to := range []redis.UniversalClient{c, p.Client()} {
+	for _, to := range []redis.UniversalClient{c, goredis.Full(p.Client())} {
 		for _, command := range [][]any{
 			{"XADD", "jobs", "*", "task", "a"}, {"XADD", "jobs", "*", "task", "b"}, {"XGROUP", "CREATE", "jobs", "crew", "0"},
 			{"XREADGROUP", "GROUP", "crew", "ann", "COUNT", "1", "STREAMS", "jobs", ">"}, {"XGROUP", "CREATE", "empty", "crew", "$", "MKSTREAM"},

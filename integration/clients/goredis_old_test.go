@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
@@ -62,7 +63,7 @@ func TestOldGoRedis(t *testing.T) {
 func serveOneNodeRedisCluster(t *testing.T, program string) (addr string) {
 	_, bus, _ := strings.Cut(ports.Reserve(t), ":")
 	addr = redistest.Serve(t, program, "--cluster-enabled", "yes", "--cluster-port", bus, "--cluster-announce-ip", "127.0.0.1")
-	c := node.PatientClient(&redis.Options{Addr: addr})
+	c := goredis.Patient(&redis.Options{Addr: addr})
 	defer c.Close()
 	node.MustDo(t, c, "CLUSTER", "ADDSLOTSRANGE", 0, 16383)
 	waittest.Until(t, "Redis Cluster is up", func() bool { return strings.Contains(c.ClusterInfo(t.Context()).Val(), "cluster_state:ok") })
@@ -140,7 +141,7 @@ func (c goRedisCase) run(t *testing.T, addr, mode string, lines []string) (resul
 
 // reset leaves an empty stream with a group, and an entry in the ACL log.
 func (c goRedisCase) reset(t *testing.T, addr string) {
-	admin := node.PatientClient(&redis.Options{Addr: addr})
+	admin := goredis.Patient(&redis.Options{Addr: addr})
 	defer admin.Close()
 	node.MustDo(t, admin, "DEL", "s")
 	node.MustDo(t, admin, "DEL", "fixed")

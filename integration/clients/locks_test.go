@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
 // These tests exercise lock and rate limiter libraries, using the programs in clients/programs. A lock program acquires a lock, checks
@@ -73,6 +74,6 @@ func (start program) playCrash(t *testing.T, before, after func(*clientRun)) {
 	t.Run("cluster", func(t *testing.T) {
 		c := node.NewCluster(t)
 		p := c.Nodes[c.Follower()].Server
-		play(&clientRun{t: t, cluster: c, p: p, c: p.Client()})
+		play(&clientRun{t: t, cluster: c, p: p, c: goredis.Full(p.Client())})
 	})
 }

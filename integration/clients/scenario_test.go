@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -95,7 +96,7 @@ func (start program) runOverServer(t *testing.T, listener string) {
 func (start program) runOverCluster(t *testing.T) {
 	c := node.NewCluster(t)
 	p := c.Nodes[c.Follower()].Server
-	start.playOver(t, c, p, p.Client())
+	start.playOver(t, c, p, goredis.Full(p.Client()))
 }
 
 // runOverRedirect runs the scenario with a Redis Cluster client, whose keys are spread over three leaders. The client is given one
@@ -156,7 +157,7 @@ func (r *clientRun) open() {
 	r.t.Helper()
 	r.args = append([]string{"--addr", ports.Reserve(r.t)}, r.args...)
 	r.p = node.NewServer(r.t, r.dir, r.args...)
-	r.c = r.p.Client()
+	r.c = goredis.Full(r.p.Client())
 }
 
 // kill sends SIGKILL to the server or, in a cluster, to the leader for key.
@@ -187,7 +188,7 @@ func (r *clientRun) blocked() {
 	r.t.Helper()
 	var clients []*redis.Client
 	for _, p := range r.servers() {
-		clients = append(clients, p.Client())
+		clients = append(clients, goredis.Full(p.Client()))
 	}
 	defer func() {
 		for i, c := range clients {
@@ -222,7 +223,7 @@ func (r *clientRun) restart() {
 	}
 	r.c.Close()
 	r.p = node.NewServer(r.t, r.dir, r.args...)
-	r.c = r.p.Client()
+	r.c = goredis.Full(r.p.Client())
 }
 
 // expectLine returns the client's next line, which must start with word.
@@ -336,7 +337,7 @@ func (r *clientRun) publish(text string) {
 	r.t.Helper()
 	var clients []*redis.Client
 	for _, p := range r.servers() {
-		clients = append(clients, p.Client())
+		clients = append(clients, goredis.Full(p.Client()))
 	}
 	at := -1
 	waittest.Until(r.t, "one client has subscribed", func() bool {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -32,7 +33,7 @@ func TestClientsWithTLS(t *testing.T) {
 	onTLS(t, func(t *testing.T, p *node.Server, ca *certtest.Authority) {
 		shown := []string{"--tls", "--cacert", ca.Path("ca.pem"), "--cert", ca.Path("ann.pem"), "--key", ca.Path("ann.key")}
 		t.Run("go-redis", func(t *testing.T) {
-			c := node.PatientClient(&redis.Options{Addr: p.Addr, TLSConfig: ca.Config("ann")})
+			c := goredis.Patient(&redis.Options{Addr: p.Addr, TLSConfig: ca.Config("ann")})
 			defer c.Close()
 			if got := node.MustDo(t, c, "ACL", "SETUSER", "ann", "on", "+@all", "~*", "&*"); got != "OK" {
 				t.Error(got)

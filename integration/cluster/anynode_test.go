@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -19,11 +20,11 @@ import (
 func TestClusterAnyNode(t *testing.T) {
 	t.Parallel()
 	c := node.NewCluster(t, "--partitions", "4", "--notify-keyspace-events", "KEA")
-	var clients [3]*redis.Client
+	var clients [3]goredis.Client
 	for i, m := range c.Nodes {
 		clients[i] = m.Client()
 	}
-	for name, test := range map[string]func(t *testing.T, c *node.Cluster, clients [3]*redis.Client){
+	for name, test := range map[string]func(t *testing.T, c *node.Cluster, clients [3]goredis.Client){
 		"blocked readers wake":     wakesAcross,
 		"transactions":             transactsAcross,
 		"subscriptions":            publishesAcross,
@@ -36,7 +37,7 @@ func TestClusterAnyNode(t *testing.T) {
 	c.Stop()
 }
 
-func wakesAcross(t *testing.T, c *node.Cluster, clients [3]*redis.Client) {
+func wakesAcross(t *testing.T, c *node.Cluster, clients [3]goredis.Client) {
 	for i := range 12 {
 		key := fmt.Sprint("wake", i)
 		node.MustDo(t, clients[i%3], "XGROUP", "CREATE", key, "g", "0", "MKSTREAM")
@@ -61,11 +62,11 @@ func wakesAcross(t *testing.T, c *node.Cluster, clients [3]*redis.Client) {
 	}
 }
 
-func transactsAcross(t *testing.T, _ *node.Cluster, clients [3]*redis.Client) {
+func transactsAcross(t *testing.T, _ *node.Cluster, clients [3]goredis.Client) {
 	for i := range 12 {
 		key := fmt.Sprint("sum", i)
 		attempt := func(meanwhile func()) error {
-			return clients[i%3].Watch(t.Context(), func(tx *redis.Tx) error {
+			return goredis.Full(clients[i%3]).Watch(t.Context(), func(tx *redis.Tx) error {
 				n, err := tx.Get(t.Context(), key).Int()
 				if err != nil && !errors.Is(err, redis.Nil) {
 					return err
@@ -91,13 +92,13 @@ func transactsAcross(t *testing.T, _ *node.Cluster, clients [3]*redis.Client) {
 	}
 }
 
-func publishesAcross(t *testing.T, c *node.Cluster, clients [3]*redis.Client) {
+func publishesAcross(t *testing.T, c *node.Cluster, clients [3]goredis.Client) {
 	ctx, cancel := context.WithTimeout(t.Context(), waittest.Patience)
 	defer cancel()
 	for i := range c.Nodes {
-		plain := clients[i].Subscribe(ctx, "news")
-		pattern := clients[i].PSubscribe(ctx, "__keyspace@0__:noted*")
-		shard := clients[i].SSubscribe(ctx, "shard")
+		plain := goredis.Full(clients[i]).Subscribe(ctx, "news")
+		pattern := goredis.Full(clients[i]).PSubscribe(ctx, "__keyspace@0__:noted*")
+		shard := goredis.Full(clients[i]).SSubscribe(ctx, "shard")
 		for _, s := range []*redis.PubSub{plain, pattern, shard} {
 			defer s.Close()
 			if _, err := s.Receive(ctx); err != nil {
@@ -120,7 +121,7 @@ func publishesAcross(t *testing.T, c *node.Cluster, clients [3]*redis.Client) {
 	}
 }
 
-func unblocksAcross(t *testing.T, c *node.Cluster, clients [3]*redis.Client) {
+func unblocksAcross(t *testing.T, c *node.Cluster, clients [3]goredis.Client) {
 	for i := range c.Nodes {
 		reader := c.Nodes[i].Client()
 		id := node.MustDo(t, reader, "CLIENT", "ID")
@@ -137,7 +138,7 @@ func unblocksAcross(t *testing.T, c *node.Cluster, clients [3]*redis.Client) {
 }
 
 // readsAcross checks that a write acknowledged by one node is visible on all others.
-func readsAcross(t *testing.T, _ *node.Cluster, clients [3]*redis.Client) {
+func readsAcross(t *testing.T, _ *node.Cluster, clients [3]goredis.Client) {
 	for n := range 99 {
 		key := fmt.Sprint("seen", n%11)
 		node.MustDo(t, clients[n%3], "SET", key, n)
@@ -150,7 +151,7 @@ func readsAcross(t *testing.T, _ *node.Cluster, clients [3]*redis.Client) {
 }
 
 // toolsAcross runs the Redis tools against a node.
-func toolsAcross(t *testing.T, c *node.Cluster, clients [3]*redis.Client) {
+func toolsAcross(t *testing.T, c *node.Cluster, clients [3]goredis.Client) {
 	suite.Tool(t, "redis-cli")
 	p := c.Nodes[1].Server
 	var input strings.Builder

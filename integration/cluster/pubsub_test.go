@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -22,15 +23,15 @@ func TestSubscribersOfAllNodesAreCounted(t *testing.T) {
 		t.Run(routing, func(t *testing.T) {
 			t.Parallel()
 			c := node.NewCluster(t, "--routing", routing)
-			var clients [3]*redis.Client
+			var clients [3]goredis.Client
 			for i, m := range c.Nodes {
 				clients[i] = m.Client()
 			}
 			subscriptions := []*redis.PubSub{
-				clients[1].Subscribe(t.Context(), "news"), clients[2].Subscribe(t.Context(), "news", "more"), clients[1].PSubscribe(t.Context(), "n*"),
+				goredis.Full(clients[1]).Subscribe(t.Context(), "news"), goredis.Full(clients[2]).Subscribe(t.Context(), "news", "more"), goredis.Full(clients[1]).PSubscribe(t.Context(), "n*"),
 			}
 			if routing == "proxy" { // with redirect only the slot's leader accepts it
-				subscriptions = append(subscriptions, clients[1].SSubscribe(t.Context(), "shard"))
+				subscriptions = append(subscriptions, goredis.Full(clients[1]).SSubscribe(t.Context(), "shard"))
 			}
 			for _, s := range subscriptions {
 				defer s.Close()

@@ -11,9 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -161,7 +160,7 @@ func TestClusterRestartsNodes(t *testing.T) {
 }
 
 // idOf returns the ID of the node with the given client address.
-func idOf(t *testing.T, ask *redis.Client, addr string) any {
+func idOf(t *testing.T, ask goredis.Client, addr string) any {
 	t.Helper()
 	for _, row := range node.MustDo(t, ask, "MILLRACE", "NODES").([]any) {
 		if fields := row.(map[any]any); fields["client-addr"] == addr {

@@ -17,6 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -86,7 +87,7 @@ func stream(i int) string { return fmt.Sprint("jobs", i%3) }
 type link struct {
 	w      *clusterWork
 	node   int
-	client *redis.Client
+	client goredis.Client
 }
 
 func (w *clusterWork) dial(node int) *link {

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -116,7 +117,7 @@ func (pr *idmpProducer) value(n int) string {
 
 // send sends one pipeline in random order: all unacknowledged pairs, some new pairs, duplicates of both, and some old pairs. It
 // reports whether the connection still works.
-func (pr *idmpProducer) send(ctx context.Context, c *redis.Client, rng *rand.Rand, fresh int) bool {
+func (pr *idmpProducer) send(ctx context.Context, c goredis.Client, rng *rand.Rand, fresh int) bool {
 	for range fresh {
 		pr.open = append(pr.open, pr.next)
 		pr.next++
@@ -163,7 +164,7 @@ func (pr *idmpProducer) acknowledge(n int, id string) {
 }
 
 // verifyIDMP compares the stream with the producers' records. A pair whose reply was lost may or may not be present.
-func verifyIDMP(t *testing.T, c *redis.Client, producers []*idmpProducer) {
+func verifyIDMP(t *testing.T, c goredis.Client, producers []*idmpProducer) {
 	t.Helper()
 	all, err := c.XRange(t.Context(), idmpKey, "-", "+").Result()
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -33,7 +34,7 @@ func ends(err error) bool {
 }
 
 // produce pushes jobs until ctx is done or the connection is closed.
-func (l *jobList) produce(ctx context.Context, c *redis.Client) {
+func (l *jobList) produce(ctx context.Context, c goredis.Client) {
 	for err := error(nil); ctx.Err() == nil && !ends(err); {
 		l.mu.Lock()
 		l.sent++
@@ -47,7 +48,7 @@ func (l *jobList) produce(ctx context.Context, c *redis.Client) {
 }
 
 // work pops jobs until the connection is closed, or until ctx is done and the list is empty.
-func (l *jobList) work(ctx context.Context, c *redis.Client) {
+func (l *jobList) work(ctx context.Context, c goredis.Client) {
 	for err := error(nil); !ends(err); {
 		var got []string
 		got, err = c.BRPop(context.Background(), time.Second, "urgent", "jobs").Result()
@@ -68,7 +69,7 @@ func (l *jobList) work(ctx context.Context, c *redis.Client) {
 }
 
 // move is like work with BLMOVE. The jobs move to another list, so a lost reply does not lose a job.
-func (l *jobList) move(ctx context.Context, c *redis.Client) {
+func (l *jobList) move(ctx context.Context, c goredis.Client) {
 	for err := error(nil); !ends(err) && (ctx.Err() == nil || err == nil); {
 		err = c.BLMove(context.Background(), "jobs", "moved", "RIGHT", "LEFT", time.Second).Err()
 	}
@@ -87,13 +88,13 @@ func (l *jobList) until(t *testing.T, more int) {
 }
 
 // during runs fn while producers and workers are running.
-func (l *jobList) during(t *testing.T, fn func(), clients ...func() *redis.Client) {
+func (l *jobList) during(t *testing.T, fn func(), clients ...func() goredis.Client) {
 	var all sync.WaitGroup
 	ctx, cancel := context.WithCancel(t.Context())
 	for i := range 6 {
 		producer, worker := clients[i%len(clients)](), clients[i%len(clients)]()
 		all.Go(func() { l.produce(ctx, producer) })
-		all.Go(func() { []func(context.Context, *redis.Client){l.work, l.move}[i/2%2](ctx, worker) })
+		all.Go(func() { []func(context.Context, goredis.Client){l.work, l.move}[i/2%2](ctx, worker) })
 	}
 	defer all.Wait()
 	defer cancel()
@@ -101,7 +102,7 @@ func (l *jobList) during(t *testing.T, fn func(), clients ...func() *redis.Clien
 }
 
 // verify checks that no job was popped twice, and that every acknowledged job was popped, except for jobs lost together with a reply.
-func (l *jobList) verify(t *testing.T, c *redis.Client) {
+func (l *jobList) verify(t *testing.T, c goredis.Client) {
 	t.Helper()
 	moved, err := c.LRange(t.Context(), "moved", 0, -1).Result()
 	if err != nil {

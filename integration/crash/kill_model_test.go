@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
 // model is the clients' view of one stream and its group: all acknowledged commands, and those that were in flight when the server
@@ -45,7 +47,7 @@ func newModel(key string) *model {
 }
 
 // produce adds entries in pipelines until the connection is closed.
-func (m *model) produce(ctx context.Context, c *redis.Client, _ *rand.Rand) {
+func (m *model) produce(ctx context.Context, c goredis.Client, _ *rand.Rand) {
 	for {
 		pipe := c.Pipeline()
 		values := make([]string, killPipeline)
@@ -77,7 +79,7 @@ func (m *model) produce(ctx context.Context, c *redis.Client, _ *rand.Rand) {
 }
 
 // work reads new entries, acknowledges most of them, and claims some entries of other workers.
-func (m *model) work(ctx context.Context, c *redis.Client, rng *rand.Rand, name string) {
+func (m *model) work(ctx context.Context, c goredis.Client, rng *rand.Rand, name string) {
 	var mine []string
 	for {
 		ids, ok := m.read(ctx, c, name, 1+rng.IntN(20))
@@ -104,7 +106,7 @@ func (m *model) work(ctx context.Context, c *redis.Client, rng *rand.Rand, name 
 	}
 }
 
-func (m *model) read(ctx context.Context, c *redis.Client, name string, count int) ([]string, bool) {
+func (m *model) read(ctx context.Context, c goredis.Client, name string, count int) ([]string, bool) {
 	m.mu.Lock()
 	m.reading[name] = count
 	m.mu.Unlock()
@@ -132,7 +134,7 @@ func (m *model) read(ctx context.Context, c *redis.Client, name string, count in
 	return ids, true
 }
 
-func (m *model) ack(ctx context.Context, c *redis.Client, ids []string) bool {
+func (m *model) ack(ctx context.Context, c goredis.Client, ids []string) bool {
 	m.mu.Lock()
 	for _, id := range ids {
 		m.entries[id].ackSent = true
@@ -151,7 +153,7 @@ func (m *model) ack(ctx context.Context, c *redis.Client, ids []string) bool {
 }
 
 // claim claims a few entries that no other worker is about to acknowledge or claim.
-func (m *model) claim(ctx context.Context, c *redis.Client, rng *rand.Rand, name string) bool {
+func (m *model) claim(ctx context.Context, c goredis.Client, rng *rand.Rand, name string) bool {
 	var ids []string
 	m.mu.Lock()
 	for id, d := range m.entries {
@@ -196,7 +198,7 @@ func (m *model) acknowledged() int {
 }
 
 // verify compares the server's state with the model. Commands that were in flight may have run, and the model adopts their effects.
-func (m *model) verify(t *testing.T, c *redis.Client) {
+func (m *model) verify(t *testing.T, c goredis.Client) {
 	t.Helper()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -207,7 +209,7 @@ func (m *model) verify(t *testing.T, c *redis.Client) {
 	m.acked = 0
 }
 
-func (m *model) verifyEntries(t *testing.T, c *redis.Client) {
+func (m *model) verifyEntries(t *testing.T, c goredis.Client) {
 	t.Helper()
 	all, err := c.XRange(t.Context(), m.key, "-", "+").Result()
 	if err != nil {
@@ -245,7 +247,7 @@ func (m *model) verifyEntries(t *testing.T, c *redis.Client) {
 	}
 }
 
-func (m *model) verifyPending(t *testing.T, c *redis.Client) {
+func (m *model) verifyPending(t *testing.T, c goredis.Client) {
 	t.Helper()
 	rows, err := c.XPendingExt(t.Context(), &redis.XPendingExtArgs{Stream: m.key, Group: killGroup, Start: "-", End: "+", Count: 1 << 30}).Result()
 	if err != nil {
@@ -307,7 +309,7 @@ func (m *model) verifyDelivery(t *testing.T, id string, d *delivery, pending map
 
 // drain reads and acknowledges all remaining entries. It checks that every entry was delivered, and
 // none twice as new.
-func (m *model) drain(t *testing.T, c *redis.Client) {
+func (m *model) drain(t *testing.T, c goredis.Client) {
 	t.Helper()
 	for {
 		ids, ok := m.read(t.Context(), c, "drain", 1000)

@@ -7,10 +7,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -103,7 +102,7 @@ func startLoad(t *testing.T, p *node.Server, models []*model, seed uint64) *load
 	l := &load{models: models}
 	l.ctx, l.cancel = context.WithCancel(t.Context())
 	n := uint64(0)
-	start := func(f func(context.Context, *redis.Client, *rand.Rand)) {
+	start := func(f func(context.Context, goredis.Client, *rand.Rand)) {
 		n++
 		rng := rand.New(rand.NewPCG(seed, n))
 		c := p.Client()
@@ -118,7 +117,7 @@ func startLoad(t *testing.T, p *node.Server, models []*model, seed uint64) *load
 			start(m.produce)
 		}
 		for w := range killWorkers {
-			start(func(ctx context.Context, c *redis.Client, rng *rand.Rand) {
+			start(func(ctx context.Context, c goredis.Client, rng *rand.Rand) {
 				m.work(ctx, c, rng, fmt.Sprint("worker", w))
 			})
 		}
@@ -127,7 +126,7 @@ func startLoad(t *testing.T, p *node.Server, models []*model, seed uint64) *load
 }
 
 // keepPacking moves all entries to disk until the server is killed.
-func keepPacking(ctx context.Context, c *redis.Client, _ *rand.Rand) {
+func keepPacking(ctx context.Context, c goredis.Client, _ *rand.Rand) {
 	for c.Do(ctx, "DEBUG", "PACK", "ALL").Err() == nil {
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -42,7 +43,7 @@ func TestSessionOfTopicsPageRuns(t *testing.T) {
 	t.Run("growth", func(t *testing.T) {
 		node.Trial(t)
 		h.T = t
-		c := redis.NewClient(&redis.Options{Addr: s.node.Addr, MaxRetries: -1, ReadTimeout: waittest.Patience})
+		c := goredis.New(s.t, goredis.Options{Addr: s.node.Addr})
 		defer c.Close()
 		defer keepBilling(t, c)()
 		shell(blocks[1])
@@ -61,7 +62,7 @@ func TestSessionOfTopicsPageRuns(t *testing.T) {
 }
 
 // replicasPerNode counts the replicas of the partitions with slots. It returns nil until each has three.
-func replicasPerNode(t *testing.T, c *redis.Client) []int {
+func replicasPerNode(t *testing.T, c goredis.Client) []int {
 	var layout workload.Layout
 	if err := json.Unmarshal([]byte(node.MustDo(t, c, "MILLRACE", "OVERVIEW").(string)), &layout); err != nil {
 		t.Fatal(err)
@@ -82,7 +83,7 @@ func replicasPerNode(t *testing.T, c *redis.Client) []int {
 }
 
 // keepBilling adds, reads and acknowledges one order after another, until stop is called.
-func keepBilling(t *testing.T, c *redis.Client) (stop func()) {
+func keepBilling(t *testing.T, c goredis.Client) (stop func()) {
 	over, done := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(done)
@@ -105,7 +106,7 @@ func keepBilling(t *testing.T, c *redis.Client) (stop func()) {
 	}
 }
 
-func billOne(t *testing.T, c *redis.Client, customer int) error {
+func billOne(t *testing.T, c goredis.Client, customer int) error {
 	id, err := c.Do(t.Context(), "XADD", "orders", "*", "customer", customer).Text()
 	if err != nil {
 		return err

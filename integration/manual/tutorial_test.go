@@ -150,7 +150,7 @@ func newTutorial(t *testing.T) *tutorial {
 	key := tu.quoted(`export MILLRACE_HTTP_TOKEN_KEY=(\S+)`)
 	tu.use("millrace serve --http-allow-origins http://127.0.0.1:3000")
 	tu.server = node.NewServer(t, t.TempDir(), "--http-allow-origins", origin, "--http-addr", apiAddr, "--http-token-key", key)
-	addr := tu.server.Client().Options().Addr
+	addr := tu.server.Addr
 	tu.env = append(os.Environ(),
 		"PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"),
 		"MILLRACE_ADDR="+addr,

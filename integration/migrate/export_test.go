@@ -17,6 +17,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -28,7 +29,7 @@ func TestExportToARedis(t *testing.T) {
 	t.Parallel()
 	baseDir := t.TempDir()
 	p := node.NewServer(t, filepath.Join(baseDir, "d"))
-	c := node.PatientClient(&redis.Options{Addr: p.Addr, Protocol: 2, PoolSize: 1})
+	c := goredis.Patient(&redis.Options{Addr: p.Addr, Protocol: 2, PoolSize: 1})
 	defer c.Close()
 	growAtRandom(t, c, c, rand.New(rand.NewPCG(node.StartSeed(t), 0)))
 	fillRedis(t, c)
@@ -47,7 +48,7 @@ func TestExportToARedis(t *testing.T) {
 			t.Errorf("%q is missing: %v\n%s", want, err, out)
 		}
 	}
-	old := node.PatientClient(&redis.Options{Addr: redistest.Start(t, "--dir", baseDir), Protocol: 2, PoolSize: 1})
+	old := goredis.Patient(&redis.Options{Addr: redistest.Start(t, "--dir", baseDir), Protocol: 2, PoolSize: 1})
 	defer old.Close()
 	sameAnswers(t, old, c, "DBSIZE", "GET number", "XRANGE s - +", "XLEN s", "XINFO GROUPS s", "XPENDING s g0", "XPENDING s g1", "XREADGROUP GROUP g1 c1 STREAMS s 0")
 	if got := node.MustDo(t, old, "XPENDING", "released", "g", "-", "+", "9").([]any)[0].([]any); got[1] != "released" || got[3] != int64(1) {
@@ -80,7 +81,7 @@ func TestExportToARedis(t *testing.T) {
 }
 
 // mixedNode returns a node with several partitions, and with keys of all kinds.
-func mixedNode(t *testing.T) (*node.Server, *redis.Client) {
+func mixedNode(t *testing.T) (*node.Server, goredis.Client) {
 	p := node.NewServer(t, t.TempDir(), "--partitions", "3")
 	c, r := node.PlainClient(t, p.Addr), rand.New(rand.NewPCG(node.StartSeed(t), 0))
 	pipe := c.Pipeline()
@@ -101,7 +102,7 @@ func TestRedisCLIGetsAFile(t *testing.T) {
 	cli := suite.Tool(t, "redis-cli")
 	p, c := mixedNode(t)
 	host, port, _ := net.SplitHostPort(p.Addr)
-	load := func(flag string) *redis.Client {
+	load := func(flag string) goredis.Client {
 		dir := t.TempDir()
 		if out, err := exec.Command(cli, "-h", host, "-p", port, flag, filepath.Join(dir, "dump.rdb")).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)

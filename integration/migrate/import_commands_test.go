@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
 // writeGenerator sends random write commands from testdata/import_commands.txt to a Redis.
@@ -30,7 +31,7 @@ type writeGenerator struct {
 const briefly = 20 * time.Millisecond
 
 // newWriteGenerator fails the test if the server has a write command without a template.
-func newWriteGenerator(t *testing.T, c *redis.Client, r *rand.Rand) *writeGenerator {
+func newWriteGenerator(t *testing.T, c goredis.Client, r *rand.Rand) *writeGenerator {
 	text, err := os.ReadFile("testdata/import_commands.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -132,8 +133,8 @@ func (g *writeGenerator) command(template []string, large bool) (args []any) {
 }
 
 // seed creates a key of each type in the databases, and returns once their payloads are known.
-func (g *writeGenerator) seed(c *redis.Client) {
-	conn := c.Conn()
+func (g *writeGenerator) seed(c goredis.Client) {
+	conn := goredis.Full(c).Conn()
 	defer conn.Close()
 	g.payloads = nil
 	for _, line := range []string{"SET string0 text", "RPUSH list0 a b c 7", "HSET hash0 a 1 b 2", "SADD set0 a b 7", "ZADD zset0 1 a 0.1 b", "XADD stream0 1-1 f v"} {
@@ -145,7 +146,7 @@ func (g *writeGenerator) seed(c *redis.Client) {
 }
 
 // seedLarge creates keys that the import compares in pages.
-func (g *writeGenerator) seedLarge(c *redis.Client) {
+func (g *writeGenerator) seedLarge(c goredis.Client) {
 	node.MustDo(g.t, c, "EVAL", `
 		redis.call('del', 'large:list', 'large:hash', 'large:set', 'large:zset', 'large:stream', 'large:a')
 		local filler = string.rep('f', 50)
@@ -162,7 +163,7 @@ func (g *writeGenerator) seedLarge(c *redis.Client) {
 }
 
 // send sends the commands of templates. The server may reject any of them.
-func (g *writeGenerator) send(c *redis.Client, templates [][]string, large bool) {
+func (g *writeGenerator) send(c goredis.Client, templates [][]string, large bool) {
 	ctx := g.t.Context()
 	pipe := c.Pipeline()
 	for _, template := range templates {
@@ -190,7 +191,7 @@ func (g *writeGenerator) send(c *redis.Client, templates [][]string, large bool)
 }
 
 // sendEach sends every template several times.
-func (g *writeGenerator) sendEach(c *redis.Client) {
+func (g *writeGenerator) sendEach(c goredis.Client) {
 	for range 4 {
 		g.seed(c)
 		templates := slices.Clone(g.templates)
@@ -200,7 +201,7 @@ func (g *writeGenerator) sendEach(c *redis.Client) {
 }
 
 // sendRandom sends n commands. They rarely replace a large key, and never delete all keys.
-func (g *writeGenerator) sendRandom(c *redis.Client, n int) {
+func (g *writeGenerator) sendRandom(c goredis.Client, n int) {
 	replaces := regexp.MustCompile(`^(SET|P?SETEX|GETSET|GETDEL|DELEX|MSET.*|BITOP|SORT|.*STORE|EVAL|XADD)$`)
 	for range n / 20 {
 		var small, large [][]string

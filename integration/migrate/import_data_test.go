@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
 // mixedLines holds commands on keys of all types, including those that Redis does not replicate verbatim because they involve times,
@@ -75,7 +76,7 @@ func mixedCommand(r *rand.Rand) (args []any) {
 }
 
 // mixUntilFenced sends mixed commands until the Redis rejects writes, and then closes the returned channel.
-func mixUntilFenced(t *testing.T, old *redis.Client, r *rand.Rand) <-chan struct{} {
+func mixUntilFenced(t *testing.T, old goredis.Client, r *rand.Rand) <-chan struct{} {
 	fenced := make(chan struct{})
 	go func() {
 		defer close(fenced)
@@ -88,9 +89,9 @@ func mixUntilFenced(t *testing.T, old *redis.Client, r *rand.Rand) <-chan struct
 
 // keepPace is called after the nth write of a client. It regularly blocks until the import has stored the writes so far, if one is
 // connected. An import never catches up with a faster source, and a node with the race detector can be much slower than Redis.
-func keepPace(t *testing.T, old *redis.Client, n int) {
+func keepPace(t *testing.T, old goredis.Client, n int) {
 	for n%200 == 0 {
-		stored, err := old.Wait(t.Context(), 1, 200*time.Millisecond).Result()
+		stored, err := goredis.Full(old).Wait(t.Context(), 1, 200*time.Millisecond).Result()
 		if err != nil || stored > 0 || !strings.Contains(old.Info(t.Context(), "replication").Val(), "state=online") {
 			return
 		}
@@ -102,7 +103,7 @@ func isFenced(err error) bool {
 }
 
 // sameData compares all keys of a Redis and a node, except short-lived keys and keys with one of the given prefixes.
-func sameData(t *testing.T, old, node *redis.Client, but ...string) {
+func sameData(t *testing.T, old, node goredis.Client, but ...string) {
 	t.Helper()
 	if old.DBSize(t.Context()).Val() == 0 {
 		t.Error("there are no keys to compare")
@@ -111,10 +112,10 @@ func sameData(t *testing.T, old, node *redis.Client, but ...string) {
 }
 
 // sameKeys is like sameData for a database that may be empty.
-func sameKeys(t *testing.T, old, target *redis.Client, but ...string) {
+func sameKeys(t *testing.T, old, target goredis.Client, but ...string) {
 	t.Helper()
 	names := map[string]bool{}
-	for _, c := range []*redis.Client{old, target} {
+	for _, c := range []goredis.Client{old, target} {
 		for _, name := range node.MustDo(t, c, "KEYS", "*").([]any) {
 			names[name.(string)] = true
 		}
@@ -126,7 +127,7 @@ func sameKeys(t *testing.T, old, target *redis.Client, but ...string) {
 	}
 }
 
-func sameKey(t *testing.T, old, node *redis.Client, name string) {
+func sameKey(t *testing.T, old, node goredis.Client, name string) {
 	t.Helper()
 	facts := factsOf(t, node, name)
 	for fact, want := range factsOf(t, old, name) { // an older Redis reports fewer properties
@@ -135,13 +136,13 @@ func sameKey(t *testing.T, old, node *redis.Client, name string) {
 			common++
 		}
 		if from := max(common-60, 0); got != want {
-			t.Errorf("%q of database %d, %s, from byte %d: the Redis has %.200q, the node %.200q", name, old.Options().DB, fact, from, want[from:], got[from:])
+			t.Errorf("%q of database %d, %s, from byte %d: the Redis has %.200q, the node %.200q", name, goredis.Full(old).Options().DB, fact, from, want[from:], got[from:])
 		}
 	}
 }
 
 // factsOf returns the properties that a server reports for a key, by name.
-func factsOf(t *testing.T, c *redis.Client, key string) map[string]string {
+func factsOf(t *testing.T, c goredis.Client, key string) map[string]string {
 	ctx, facts := t.Context(), map[string]string{}
 	note := func(fact string, reply *redis.Cmd) {
 		if reply.Err() == nil {
@@ -208,7 +209,7 @@ func byName(reply any) map[string]any {
 }
 
 // fillLarge creates values that are large enough to be imported in pieces. The stream has pending entries that were deleted.
-func fillLarge(t *testing.T, c *redis.Client) {
+func fillLarge(t *testing.T, c goredis.Client) {
 	r := rand.New(rand.NewPCG(1, 1))
 	pipe := c.Pipeline()
 	for i := 1; i <= 300; i++ {

@@ -17,6 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -99,7 +100,7 @@ func importDifferential(t *testing.T, program string) {
 }
 
 // importFiles imports the dump.rdb and the AOF of a Redis. An AOF must give what that Redis loads from it.
-func importFiles(t *testing.T, program string, source *redis.Client, partitions []string) {
+func importFiles(t *testing.T, program string, source goredis.Client, partitions []string) {
 	waittest.Until(t, "the Redis saves", func() bool {
 		err := source.Save(t.Context()).Err()
 		if err != nil && err.Error() != "ERR Background save already in progress" { // for a replica that has reconnected
@@ -115,7 +116,7 @@ func importFiles(t *testing.T, program string, source *redis.Client, partitions 
 		t.Fatal(err)
 	}
 	reloaded := redistest.Serve(t, program, "--appendonly", "yes", "--dir", copied)
-	for _, way := range []struct{ name, from, equals string }{{"rdb", filepath.Join(dir, "dump.rdb"), source.Options().Addr}, {"aof", dir, reloaded}} {
+	for _, way := range []struct{ name, from, equals string }{{"rdb", filepath.Join(dir, "dump.rdb"), goredis.Full(source).Options().Addr}, {"aof", dir, reloaded}} {
 		for _, n := range partitions {
 			t.Run(way.name+"/partitions="+n, func(t *testing.T) {
 				p := node.NewServer(t, t.TempDir(), "--partitions", n, "--fsync", "no")
@@ -163,15 +164,15 @@ func sameDatabases(t *testing.T, source, target string, recomputed bool) (hasFor
 	return hasForeign
 }
 
-func databaseClient(t *testing.T, addr string, database int) *redis.Client {
+func databaseClient(t *testing.T, addr string, database int) goredis.Client {
 	c := redis.NewClient(&redis.Options{Addr: addr, DB: database, Protocol: 2, MaxRetries: -1, ReadTimeout: waittest.Patience})
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
 
-func sameDistances(t *testing.T, old, node *redis.Client) {
+func sameDistances(t *testing.T, old, node goredis.Client) {
 	for _, key := range slices.Concat(old.Keys(t.Context(), "distances:*").Val(), node.Keys(t.Context(), "distances:*").Val()) {
-		rounded := func(c *redis.Client) map[any]string {
+		rounded := func(c goredis.Client) map[any]string {
 			scores := map[any]string{}
 			for _, z := range c.ZRangeWithScores(t.Context(), key, 0, -1).Val() {
 				scores[z.Member] = fmt.Sprintf("%.4f", z.Score)
@@ -185,7 +186,7 @@ func sameDistances(t *testing.T, old, node *redis.Client) {
 }
 
 // ackDeletedEntries clears the pending entries that are no longer in their stream.
-func ackDeletedEntries(t *testing.T, c *redis.Client) {
+func ackDeletedEntries(t *testing.T, c goredis.Client) {
 	ctx := t.Context()
 	for _, key := range c.Keys(ctx, "*").Val() {
 		for _, group := range c.XInfoGroups(ctx, key).Val() {

@@ -21,6 +21,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -28,7 +29,7 @@ import (
 )
 
 // fillRedis populates a Redis with a key of each type, in two databases, and with the other state that an import copies.
-func fillRedis(t *testing.T, old *redis.Client) {
+func fillRedis(t *testing.T, old goredis.Client) {
 	t.Helper()
 	pipe := old.Pipeline()
 	for _, line := range strings.Split(strings.TrimSpace(`
@@ -57,7 +58,7 @@ SELECT 0`), "\n") {
 }
 
 // sameAnswers checks that the Redis and the node give the same replies to a set of queries.
-func sameAnswers(t *testing.T, old, target *redis.Client, more ...string) {
+func sameAnswers(t *testing.T, old, target goredis.Client, more ...string) {
 	t.Helper()
 	for _, question := range append(more,
 		"GET string", "PEXPIRETIME session", "LRANGE list 0 -1", "HGETALL hash", "SMEMBERS set", "SCARD words", "ZRANGE zset 0 -1 WITHSCORES",
@@ -171,7 +172,7 @@ func TestMoveARunningRedis(t *testing.T) {
 					t.Errorf("%s was counted %s times, and has %d elements", key, count, len(all))
 				}
 			}
-			bob := node.PatientClient(&redis.Options{Addr: p.Addr, Username: "bob", Password: "secret"})
+			bob := goredis.Patient(&redis.Options{Addr: p.Addr, Username: "bob", Password: "secret"})
 			defer bob.Close()
 			if err := bob.Ping(t.Context()).Err(); err != nil {
 				t.Errorf("bob did not come along: %v", err)
@@ -193,7 +194,7 @@ func TestImportASecuredFullRedis(t *testing.T) {
 	_, port, _ := net.SplitHostPort(secure)
 	addr := redistest.Start(t, "--repl-diskless-sync-delay", "0", "--tls-port", port, "--tls-cert-file", ca.Path("old.pem"), "--tls-key-file", ca.Path("old.key"),
 		"--tls-ca-cert-file", ca.Path("ca.pem"))
-	old, p := node.PatientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1}), node.NewServer(t, t.TempDir())
+	old, p := goredis.Patient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1}), node.NewServer(t, t.TempDir())
 	defer old.Close()
 	fillRedis(t, old)
 	node.MustDo(t, old, "ACL", "SETUSER", "ann", "on", ">pw", "(~a:* +get)", "(~b:* +set)")
@@ -222,7 +223,7 @@ func TestImportASecuredFullRedis(t *testing.T) {
 
 // writeUntilFenced writes to lists until the Redis rejects writes. The returned function waits for that, and returns the number of
 // elements written to each list.
-func writeUntilFenced(t *testing.T, old *redis.Client) func() map[string]int {
+func writeUntilFenced(t *testing.T, old goredis.Client) func() map[string]int {
 	var writers sync.WaitGroup
 	var mu sync.Mutex
 	written := map[string]int{}
@@ -322,7 +323,7 @@ func startTalking(t *testing.T, cmd *exec.Cmd) (io.Writer, *talk) {
 func TestImportAnAOF(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	old, p := node.PatientClient(&redis.Options{Addr: redistest.Start(t, "--appendonly", "yes", "--appendfsync", "always", "--dir", dir)}), node.NewServer(t, t.TempDir(), "--partitions", "3")
+	old, p := goredis.Patient(&redis.Options{Addr: redistest.Start(t, "--appendonly", "yes", "--appendfsync", "always", "--dir", dir)}), node.NewServer(t, t.TempDir(), "--partitions", "3")
 	t.Cleanup(func() { _ = old.Close() })
 	fillRedis(t, old)
 	node.MustDo(t, old, "EVAL", "redis.call('SET', 'short', 'v', 'PX', 1) return redis.call('PERSIST', 'short')", 0) // keys do not expire during a script
@@ -344,7 +345,7 @@ func TestImportAnAOF(t *testing.T) {
 // consoleImport is a password-protected Redis and a running import of it into a node.
 type consoleImport struct {
 	addr string // address of the Redis
-	old  *redis.Client
+	old  goredis.Client
 	cmd  *exec.Cmd
 	said *talk
 }
@@ -352,7 +353,7 @@ type consoleImport struct {
 func beginConsoleImport(t *testing.T, p *node.Server, flags ...string) *consoleImport {
 	t.Helper()
 	m := &consoleImport{addr: redistest.Start(t, "--repl-diskless-sync-delay", "0", "--requirepass", "sesame")}
-	m.old = node.PatientClient(&redis.Options{Addr: m.addr, Password: "sesame", ClientName: "checkout", MaxRetries: -1})
+	m.old = goredis.Patient(&redis.Options{Addr: m.addr, Password: "sesame", ClientName: "checkout", MaxRetries: -1})
 	t.Cleanup(func() { _ = m.old.Close() })
 	fillRedis(t, m.old)
 	m.cmd = exec.CommandContext(t.Context(), node.Program(t), append([]string{"import", "--from", "redis://:sesame@" + m.addr, "--addr", p.Addr}, flags...)...)

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -73,7 +74,7 @@ type clusterSetup struct {
 
 func startRedisCluster(t *testing.T, program string) *clusterSetup {
 	s := new(clusterSetup)
-	var nodes []*redis.Client
+	var nodes []goredis.Client
 	for i := range 4 {
 		bus := node.PortOf(ports.Reserve(t))
 		addr := redistest.Serve(t, program, append([]string{"--cluster-enabled", "yes", "--cluster-port", bus}, quickSync...)...)
@@ -109,7 +110,7 @@ func startRedisCluster(t *testing.T, program string) *clusterSetup {
 }
 
 // equals compares all keys of the masters with a node.
-func (s *clusterSetup) equals(t *testing.T, target *redis.Client) {
+func (s *clusterSetup) equals(t *testing.T, target goredis.Client) {
 	t.Helper()
 	keys := int64(0)
 	for _, addr := range s.masters {
@@ -173,7 +174,7 @@ func (s *clusterSetup) moveSlot(t *testing.T, key string) {
 		t.Errorf("a dry run during the resharding: %v: %s", err, out)
 	}
 	node.MustDo(t, from, "MIGRATE", "127.0.0.1", node.PortOf(s.masters[2]), key, 0, waittest.Patience.Milliseconds())
-	for _, c := range []*redis.Client{to, from, node.PlainClient(t, s.masters[0])} {
+	for _, c := range []goredis.Client{to, from, node.PlainClient(t, s.masters[0])} {
 		node.MustDo(t, c, "CLUSTER", "SETSLOT", slot, "NODE", toID)
 	}
 }

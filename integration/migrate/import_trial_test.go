@@ -22,6 +22,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -154,7 +155,7 @@ func TestImportUnderLoad(t *testing.T) {
 type orderBook struct{ added int }
 
 // work runs until ctx is done or the server rejects writes.
-func (o *orderBook) work(ctx context.Context, t *testing.T, c *redis.Client) *sync.WaitGroup {
+func (o *orderBook) work(ctx context.Context, t *testing.T, c goredis.Client) *sync.WaitGroup {
 	all := new(sync.WaitGroup)
 	repeat := func(step func() error) {
 		all.Go(func() {
@@ -186,7 +187,7 @@ func (o *orderBook) work(ctx context.Context, t *testing.T, c *redis.Client) *sy
 
 // book consumes orders as one worker, and returns their count. It leaves every hundredth order pending until the worker rereads its
 // history.
-func book(c *redis.Client, worker, from string) (int, error) {
+func book(c goredis.Client, worker, from string) (int, error) {
 	ctx := context.Background()
 	read, err := c.XReadGroup(ctx, &redis.XReadGroupArgs{Group: "crew", Consumer: worker, Streams: []string{"{o}orders", from}, Count: 10, Block: 100 * time.Millisecond}).Result()
 	if err == redis.Nil {
@@ -207,7 +208,7 @@ func book(c *redis.Client, worker, from string) (int, error) {
 }
 
 // check lets the workers finish, and verifies that the stream has every order in sequence and that each was booked once.
-func (o *orderBook) check(t *testing.T, c *redis.Client) {
+func (o *orderBook) check(t *testing.T, c goredis.Client) {
 	for _, read := range [][2]string{{"w1", ">"}, {"w1", "0"}, {"w2", "0"}, {"w3", "0"}} {
 		for n, err := 1, error(nil); n > 0; {
 			if n, err = book(c, read[0], read[1]); err != nil {

@@ -8,10 +8,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -19,7 +18,7 @@ import (
 
 // diverge runs a command that Redis replicates, and then one that it does not. This simulates the node executing the first command
 // differently.
-func diverge(t *testing.T, old *redis.Client, replicated, hidden string) {
+func diverge(t *testing.T, old goredis.Client, replicated, hidden string) {
 	t.Helper()
 	first, second := strings.Fields(replicated), strings.Fields(hidden)
 	node.MustDo(t, old, append([]any{"EVAL", `
@@ -240,7 +239,7 @@ func TestWaitCountsTheImportOnlyWhenTheNodeHasTheWrite(t *testing.T) {
 	addr := redistest.Start(t, quickSync...)
 	i := startImport(t, node.NewServer(t, t.TempDir()), "--from", addr)
 	i.said.waitFor("has caught up")
-	old, target := node.PlainClient(t, addr).Conn(), i.node.Client()
+	old, target := goredis.Full(node.PlainClient(t, addr)).Conn(), i.node.Client()
 	defer old.Close()
 	node.MustDo(t, target, "CLIENT", "PAUSE", waittest.Patience.Milliseconds(), "WRITE")
 	old.Set(t.Context(), "order", 1, 0)

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
@@ -29,7 +30,7 @@ func TestJobsComeAlongFromRedis(t *testing.T) {
 		t.Fatal("the page does not show how to copy the keys")
 	}
 	old, p := redistest.Start(t), node.NewServer(t, t.TempDir())
-	from, to := node.PatientClient(&redis.Options{Addr: old}), p.Client()
+	from, to := goredis.Patient(&redis.Options{Addr: old}), p.Client()
 	node.MustDo(t, from, "RPUSH", "bull:mail:wait", 1, 2)
 	node.MustDo(t, from, "HSET", "bull:mail:1", "name", "with a blank")
 	node.MustDo(t, from, "SET", "a lock", "ann", "EX", 600)

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
@@ -21,11 +22,11 @@ func TestRestoreFromRedis(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	addr := redistest.Start(t)
-	from := node.PatientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})
+	from := goredis.Patient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})
 	defer from.Close()
 	seed := node.StartSeed(t)
 	node.OnEachListener(t, nil, func(t *testing.T, p *node.Server) {
-		to := node.PatientClient(&redis.Options{Addr: p.Addr, Protocol: 2, PoolSize: 1})
+		to := goredis.Patient(&redis.Options{Addr: p.Addr, Protocol: 2, PoolSize: 1})
 		defer to.Close()
 		r := rand.New(rand.NewPCG(seed, 0))
 		for range 10 {
@@ -42,12 +43,12 @@ func TestRestoreFromRedis(t *testing.T) {
 }
 
 // growAtRandom creates random strings and a stream with groups. Both servers use the same stream node size.
-func growAtRandom(t *testing.T, c, other *redis.Client, r *rand.Rand) {
+func growAtRandom(t *testing.T, c, other goredis.Client, r *rand.Rand) {
 	t.Helper()
 	node.MustDo(t, c, "SET", "string", strings.Repeat("ab", r.IntN(100)))
 	node.MustDo(t, c, "SET", "number", r.Int64()>>r.IntN(64)*int64(1-2*r.IntN(2)))
 	nodes := 1 + r.IntN(60) // also limits what an approximate XTRIM removes
-	for _, c := range []*redis.Client{c, other} {
+	for _, c := range []goredis.Client{c, other} {
 		node.MustDo(t, c, "CONFIG", "SET", "stream-node-max-entries", nodes)
 	}
 	node.MustDo(t, c, "XGROUP", "CREATE", "s", "g0", "0", "MKSTREAM")
@@ -81,7 +82,7 @@ func growAtRandom(t *testing.T, c, other *redis.Client, r *rand.Rand) {
 
 // dumpAndRestore copies all keys with DUMP and RESTORE. It also restores them in Redis itself, so that both servers have the restored
 // form.
-func dumpAndRestore(t *testing.T, from, to *redis.Client) {
+func dumpAndRestore(t *testing.T, from, to goredis.Client) {
 	t.Helper()
 	for _, key := range from.Keys(t.Context(), "*").Val() {
 		payload, err := from.Dump(t.Context(), key).Result()
@@ -98,7 +99,7 @@ func dumpAndRestore(t *testing.T, from, to *redis.Client) {
 	}
 }
 
-func compareStreams(t *testing.T, from, to *redis.Client) {
+func compareStreams(t *testing.T, from, to goredis.Client) {
 	t.Helper()
 	for _, command := range []string{
 		"GET string", "GET number", "OBJECT ENCODING string", "OBJECT ENCODING number", "XRANGE s - +", "XLEN s",

@@ -10,25 +10,17 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// PatientClient returns a go-redis client whose timeout suits a busy machine. The default of 5 s
-// would be a timed assertion.
-func PatientClient(o *redis.Options) *redis.Client {
-	o.ReadTimeout = waittest.Patience
-	return redis.NewClient(o)
-}
-
 // PlainClient returns a client that uses RESP2, which every Redis supports, and never retries.
-func PlainClient(t *testing.T, addr string) *redis.Client {
-	c := redis.NewClient(&redis.Options{Addr: addr, Protocol: 2, MaxRetries: -1, ReadTimeout: waittest.Patience})
-	t.Cleanup(func() { _ = c.Close() })
-	return c
+func PlainClient(t *testing.T, addr string) goredis.Client {
+	return goredis.New(t, goredis.Options{Addr: addr, Protocol: 2})
 }
 
 // MustDo runs a command that must not fail.
-func MustDo(t *testing.T, c redis.UniversalClient, args ...any) any {
+func MustDo(t *testing.T, c goredis.Client, args ...any) any {
 	t.Helper()
 	reply, err := c.Do(t.Context(), args...).Result()
 	if err != nil {
@@ -38,7 +30,7 @@ func MustDo(t *testing.T, c redis.UniversalClient, args ...any) any {
 }
 
 // CodeOf runs a command and returns its error code, or "" on success.
-func CodeOf(c *redis.Client, args ...any) string {
+func CodeOf(c goredis.Client, args ...any) string {
 	err := c.Do(context.Background(), args...).Err()
 	if err == nil || err == redis.Nil {
 		return ""
@@ -59,7 +51,7 @@ func CheckResult[T any](t *testing.T, what string, got T, err error, want T) {
 }
 
 // ClientField returns a field of CLIENT LIST for the connection with this name.
-func ClientField(t *testing.T, c *redis.Client, name, field string) string {
+func ClientField(t *testing.T, c goredis.Client, name, field string) string {
 	t.Helper()
 	list, err := c.ClientList(t.Context()).Result()
 	if err != nil {
@@ -76,7 +68,7 @@ func ClientField(t *testing.T, c *redis.Client, name, field string) string {
 }
 
 // InfoField returns a field of INFO.
-func InfoField(t *testing.T, c *redis.Client, section, field string) string {
+func InfoField(t *testing.T, c goredis.Client, section, field string) string {
 	t.Helper()
 	info, err := c.Info(t.Context(), section).Result()
 	if err != nil {
@@ -95,7 +87,7 @@ func WaitForInfo(t *testing.T, addr, text string) {
 }
 
 // AwaitRestart waits until the node's run_id changes.
-func AwaitRestart(t *testing.T, c *redis.Client, id string) {
+func AwaitRestart(t *testing.T, c goredis.Client, id string) {
 	t.Helper()
 	waittest.Until(t, "the node has started again", func() bool {
 		info, err := c.Info(t.Context(), "server").Result()

@@ -9,9 +9,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -69,7 +68,7 @@ func PlanCluster(t *testing.T, first string, args ...string) *Cluster {
 }
 
 // whyUnstable returns the reason why one node does not see the cluster as stable, or "" if it does.
-func whyUnstable(t *testing.T, client *redis.Client) string {
+func whyUnstable(t *testing.T, client goredis.Client) string {
 	rows, err := client.Do(t.Context(), "MILLRACE", "NODES").Slice()
 	if err != nil {
 		return err.Error()

@@ -12,8 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -57,21 +56,17 @@ func (p *Server) MustExit() {
 }
 
 // Client returns a go-redis client that never retries a command.
-func (p *Server) Client() *redis.Client {
-	c := PatientClient(&redis.Options{Addr: p.Addr, MaxRetries: -1, PoolSize: 1})
-	p.T.Cleanup(func() { c.Close() })
-	return c
+func (p *Server) Client() goredis.Client {
+	return goredis.New(p.T, goredis.Options{Addr: p.Addr, PoolSize: 1})
 }
 
 // ClientAs returns a client that authenticates as the given user.
-func (p *Server) ClientAs(name, password string) *redis.Client {
-	c := redis.NewClient(&redis.Options{Addr: p.Addr, Username: name, Password: password, MaxRetries: -1, ReadTimeout: waittest.Patience, PoolSize: 1})
-	p.T.Cleanup(func() { c.Close() })
-	return c
+func (p *Server) ClientAs(name, password string) goredis.Client {
+	return goredis.New(p.T, goredis.Options{Addr: p.Addr, Username: name, Password: password, PoolSize: 1})
 }
 
 // AwaitBlocked waits until n clients are blocked.
-func (p *Server) AwaitBlocked(c *redis.Client, n int) {
+func (p *Server) AwaitBlocked(c goredis.Client, n int) {
 	p.T.Helper()
 	waittest.Until(p.T, fmt.Sprint(n, " clients blocked"), func() bool {
 		info, err := c.InfoMap(context.Background(), "clients").Result()

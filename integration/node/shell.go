@@ -10,8 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -19,7 +18,7 @@ import (
 // Shell runs command lines, in which millrace connects to one server.
 type Shell struct {
 	*testing.T
-	*redis.Client
+	goredis.Client
 	Dir string
 	env []string
 }

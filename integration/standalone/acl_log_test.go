@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 )
 
@@ -36,7 +37,7 @@ func TestACLLogAgainstRedis(t *testing.T) {
 // playACLLog reads the log after AUTH bad, AUTH joe, HELLO joe, AUTH bad.
 func playACLLog(t *testing.T, raw node.RawConn, newFields bool) {
 	t.Helper()
-	c := node.PatientClient(&redis.Options{Addr: raw.RemoteAddr().String(), Password: "pw", Protocol: 2, PoolSize: 1})
+	c := goredis.Patient(&redis.Options{Addr: raw.RemoteAddr().String(), Password: "pw", Protocol: 2, PoolSize: 1})
 	defer c.Close()
 	log := node.MustDo(t, c, "ACL", "LOG")
 	want := []map[string]string{
@@ -92,10 +93,10 @@ func TestACLLogOfScriptsAgainstRedis(t *testing.T) {
 
 func playDeniedScripts(t *testing.T, addr string) {
 	t.Helper()
-	c := node.PatientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})
+	c := goredis.Patient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})
 	defer c.Close()
 	node.MustDo(t, c, "ACL", "SETUSER", "ann", "on", ">pw", "~mine*", "&mine", "+@all", "-incr")
-	ann := node.PatientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1, Username: "ann", Password: "pw", DisableIdentity: true})
+	ann := goredis.Patient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1, Username: "ann", Password: "pw", DisableIdentity: true})
 	defer ann.Close()
 	node.MustDo(t, ann, "PING")
 	node.MustDo(t, c, "ACL", "LOG", "RESET")

@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -330,7 +331,7 @@ func TestSmallRepliesBeyondTheLimit(t *testing.T) {
 }
 
 // cutOff waits until the server has closed the connection of a client that does not read.
-func cutOff(p *node.Server, c *redis.Client, raw node.RawConn) {
+func cutOff(p *node.Server, c goredis.Client, raw node.RawConn) {
 	p.T.Helper()
 	waittest.Until(p.T, "the client is cut off", func() bool {
 		info, err := c.InfoMap(context.Background(), "stats", "clients").Result()
@@ -344,7 +345,7 @@ func cutOff(p *node.Server, c *redis.Client, raw node.RawConn) {
 
 // awaitUnread waits until the server has buffered replies that the client has not read. It discounts the reply to CLIENT SETNAME,
 // which the client has read but which may still be counted.
-func awaitUnread(t *testing.T, c *redis.Client, name string) {
+func awaitUnread(t *testing.T, c goredis.Client, name string) {
 	t.Helper()
 	waittest.Until(t, "replies wait for "+name+" to read", func() bool {
 		n, err := strconv.Atoi(node.ClientField(t, c, name, "omem"))

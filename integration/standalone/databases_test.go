@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
 // A key that was moved to a database stays there, even if the node starts with fewer databases after a crash.
@@ -18,7 +19,7 @@ func TestFewerDatabasesLoseNothing(t *testing.T) {
 	p.Kill()
 	c = node.NewServer(t, dir).Client()
 	for db, key := range map[string]string{"0": "b", "18": "moved", "19": "a"} {
-		conn := c.Conn()
+		conn := goredis.Full(c).Conn()
 		if _, err := conn.Do(t.Context(), "SELECT", db).Result(); err != nil {
 			t.Errorf("database %s: %v", db, err)
 		} else if v, err := conn.Get(t.Context(), key).Result(); v != "v" {

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -68,7 +69,7 @@ func TestDebugReload(t *testing.T) {
 	}
 }
 
-func fillForReload(t *testing.T, c *redis.Client, n int) {
+func fillForReload(t *testing.T, c goredis.Client, n int) {
 	t.Helper()
 	s := fmt.Sprint("stream", n)
 	node.MustDo(t, c, "SET", fmt.Sprint("string", n), "v", "EX", 1000)
@@ -85,7 +86,7 @@ func fillForReload(t *testing.T, c *redis.Client, n int) {
 	node.MustDo(t, c, "XTRIM", s, "MAXLEN", 270)
 }
 
-func do(t *testing.T, c *redis.Client, args ...any) any {
+func do(t *testing.T, c goredis.Client, args ...any) any {
 	t.Helper()
 	v, err := c.Do(t.Context(), args...).Result()
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -99,7 +100,7 @@ func TestInfoCountsAgainstRedis(t *testing.T) {
 
 func playCounts(t *testing.T, addr string) {
 	t.Helper()
-	c := node.PatientClient(&redis.Options{Addr: addr, PoolSize: 1, Protocol: 2, DisableIdentity: true, MaxRetries: -1})
+	c := goredis.Patient(&redis.Options{Addr: addr, PoolSize: 1, Protocol: 2, DisableIdentity: true, MaxRetries: -1})
 	defer c.Close()
 	node.MustDo(t, c, "CONFIG", "RESETSTAT")
 	raw := node.DialRaw(t, addr)
@@ -146,7 +147,7 @@ func playCounts(t *testing.T, addr string) {
 }
 
 // allInfo returns the fields of INFO everything.
-func allInfo(t *testing.T, c *redis.Client) map[string]string {
+func allInfo(t *testing.T, c goredis.Client) map[string]string {
 	t.Helper()
 	sections, err := c.InfoMap(t.Context(), "everything").Result()
 	if err != nil {

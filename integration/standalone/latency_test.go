@@ -7,9 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -55,7 +54,7 @@ func TestLatencyEvents(t *testing.T) {
 }
 
 // latencyMax returns the maximum latency of an event, or 0 if it never occurred.
-func latencyMax(t *testing.T, c *redis.Client, event string) int64 {
+func latencyMax(t *testing.T, c goredis.Client, event string) int64 {
 	t.Helper()
 	latest, err := c.Do(t.Context(), "LATENCY", "LATEST").Slice()
 	if err != nil {

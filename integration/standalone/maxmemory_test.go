@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -131,7 +132,7 @@ func within(t *testing.T, size, limit int64) {
 }
 
 // fillUntilRefused runs commands starting at index i until one is rejected, and returns the next index.
-func fillUntilRefused(t *testing.T, c *redis.Client, l filling, i int) int {
+func fillUntilRefused(t *testing.T, c goredis.Client, l filling, i int) int {
 	t.Helper()
 	ctx := t.Context()
 	for {

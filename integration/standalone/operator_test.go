@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -17,7 +18,7 @@ import (
 func TestGoRedisOperator(t *testing.T) {
 	t.Parallel()
 	node.OnEachListener(t, nil, func(t *testing.T, p *node.Server) {
-		c := node.PatientClient(&redis.Options{Addr: p.Addr})
+		c := goredis.Patient(&redis.Options{Addr: p.Addr})
 		defer c.Close()
 		ctx := t.Context()
 		started, err := c.LastSave(ctx).Result()
@@ -99,7 +100,7 @@ func TestClientKill(t *testing.T) {
 func TestSlowLog(t *testing.T) {
 	t.Parallel()
 	node.OnEachListener(t, []string{"--slowlog-log-slower-than", "0", "--slowlog-max-len", "3"}, func(t *testing.T, p *node.Server) {
-		c := node.PatientClient(&redis.Options{Addr: p.Addr, ClientName: "slow", PoolSize: 1})
+		c := goredis.Patient(&redis.Options{Addr: p.Addr, ClientName: "slow", PoolSize: 1})
 		defer c.Close()
 		ctx := context.Background()
 		node.MustDo(t, c, "SET", "a", strings.Repeat("x", 130))

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -20,7 +21,7 @@ func TestGoRedisPubSub(t *testing.T) {
 	node.OnEachListener(t, nil, func(t *testing.T, p *node.Server) {
 		for _, protocol := range []int{0, 2} { // 0 selects the default
 			t.Run(fmt.Sprint("protocol=", protocol), func(t *testing.T) {
-				c := node.PatientClient(&redis.Options{Addr: p.Addr, Protocol: protocol})
+				c := goredis.Patient(&redis.Options{Addr: p.Addr, Protocol: protocol})
 				defer c.Close()
 				goRedisRound(t, c)
 			})
@@ -28,9 +29,9 @@ func TestGoRedisPubSub(t *testing.T) {
 	})
 }
 
-func goRedisRound(t *testing.T, c *redis.Client) {
+func goRedisRound(t *testing.T, c goredis.Client) {
 	ctx := t.Context()
-	sub := c.Subscribe(ctx, "news", "sport")
+	sub := goredis.Full(c).Subscribe(ctx, "news", "sport")
 	defer sub.Close()
 	for range 2 {
 		if _, err := sub.Receive(ctx); err != nil {
@@ -43,7 +44,7 @@ func goRedisRound(t *testing.T, c *redis.Client) {
 	if _, err := sub.Receive(ctx); err != nil {
 		t.Fatal(err)
 	}
-	shard := c.SSubscribe(ctx, "shard")
+	shard := goredis.Full(c).SSubscribe(ctx, "shard")
 	defer shard.Close()
 	if _, err := shard.Receive(ctx); err != nil {
 		t.Fatal(err)

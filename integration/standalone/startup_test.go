@@ -18,6 +18,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -229,7 +230,7 @@ func expectCleanStart(p *node.Server) {
 }
 
 // addPipeline adds entries, and returns the IDs of the acknowledged ones.
-func addPipeline(ctx context.Context, c *redis.Client, n int) (ids []string, err error) {
+func addPipeline(ctx context.Context, c goredis.Client, n int) (ids []string, err error) {
 	pipe := c.Pipeline()
 	for range n {
 		pipe.XAdd(ctx, &redis.XAddArgs{Stream: "k", Values: []string{"f", "v"}})

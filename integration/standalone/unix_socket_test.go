@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -54,7 +55,7 @@ func TestUnixSocket(t *testing.T) {
 			m := node.DialRaw(t, p.Addr)
 			m.Send("MONITOR\r\n")
 			m.Expect("+OK\r\n", false, false)
-			c := node.PatientClient(&redis.Options{Network: "unix", Addr: path, PoolSize: 1, Protocol: 2, DisableIdentity: true})
+			c := goredis.Patient(&redis.Options{Network: "unix", Addr: path, PoolSize: 1, Protocol: 2, DisableIdentity: true})
 			defer c.Close()
 			node.MustDo(t, c, "CLIENT", "SETNAME", "local")
 			for field, want := range map[string]string{"addr": path + ":0", "laddr": path + ":0", "flags": "U"} {

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -55,7 +56,7 @@ func TestUsersApplyToTheWholeCluster(t *testing.T) {
 	node.MustDo(t, first.Client(), "ACL", "SETUSER", "shop", "-strlen")
 	waittest.Until(t, "STRLEN is refused on the second node", func() bool { return node.CodeOf(shop, "STRLEN", "k") == "NOPERM" })
 
-	listener := second.ClientAs("shop", "sesame").Subscribe(t.Context(), "news")
+	listener := goredis.Full(second.ClientAs("shop", "sesame")).Subscribe(t.Context(), "news")
 	defer listener.Close()
 	if _, err := listener.Receive(t.Context()); err != nil {
 		t.Fatal(err)
@@ -190,7 +191,7 @@ func TestUsersFromFiles(t *testing.T) {
 	write(conf, "bind 127.0.0.1\nrename-command FLUSHALL \"\"\ninclude "+baseDir+"/u*.conf\n")
 	p = node.NewServer(t, filepath.Join(baseDir, "other"), "--config", conf)
 	node.MustDo(t, p.ClientAs("dan", "d"), "STRLEN", "k")
-	for _, c := range []*redis.Client{p.Client(), p.ClientAs("dan", "d")} {
+	for _, c := range []goredis.Client{p.Client(), p.ClientAs("dan", "d")} {
 		if got := node.CodeOf(c, "FLUSHALL"); got != "NOPERM" {
 			t.Errorf("a command without a name: %q", got)
 		}

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	grpccodes "google.golang.org/grpc/codes"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -26,7 +26,7 @@ import (
 )
 
 // addJobs creates the queue g of the stream s, with a history and the jobs 1-0 to n-0.
-func addJobs(t *testing.T, c *redis.Client, n int) {
+func addJobs(t *testing.T, c goredis.Client, n int) {
 	t.Helper()
 	node.MustDo(t, c, "XGROUP", "CREATE", "s", "g", 0, "MKSTREAM")
 	node.MustDo(t, c, "XQ.SET", "s", "GROUP", "g", "ACKWAIT", 600_000, "DEADLETTER", 9, "{s}.dead", "HISTORY", 600_000)

@@ -7,18 +7,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
 	grpccodes "google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // doLines runs commands that are separated by semicolons.
-func doLines(t *testing.T, c redis.UniversalClient, lines string) {
+func doLines(t *testing.T, c goredis.Client, lines string) {
 	t.Helper()
 	for line := range strings.SplitSeq(lines, ";") {
 		var args []any

@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/integration/node/browser"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
 // Every page is readable in light and dark mode at all window sizes, whether it shows no data, malicious names and values, or a large
@@ -83,7 +84,7 @@ func TestConsoleLayoutOfAJob(t *testing.T) {
 
 // fillForLayout adds 100,000 streams, a stream with 10,000 pending entries and hostile names, and a dead letter. It returns the ID of
 // an entry with a long value.
-func fillForLayout(t *testing.T, c *redis.Client) string {
+func fillForLayout(t *testing.T, c goredis.Client) string {
 	t.Helper()
 	many := func(n int, args func(i int) []any) {
 		t.Helper()

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp/kb"
-	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/integration/node/browser"
+	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
 // at returns the URL of a page for a stream and a group.
@@ -23,7 +23,7 @@ func at(path, stream, group string) string {
 }
 
 // addPast adds customer entries with IDs one second apart, the last one a second in the past.
-func addPast(t *testing.T, c *redis.Client, stream string, n int) (first int64) {
+func addPast(t *testing.T, c goredis.Client, stream string, n int) (first int64) {
 	t.Helper()
 	first = time.Now().Add(-time.Duration(n) * time.Second).UnixMilli()
 	for i := range n {
