@@ -176,3 +176,29 @@ func TestDamageTable(t *testing.T) {
 		})
 	}
 }
+
+// One bad page must not take both the last acknowledged entries and the proof that they were synced.
+func TestLossOfTheLastPageOfAnIdleLogIsDamage(t *testing.T) {
+	for _, end := range []string{"stop", "kill"} {
+		for size := 3000; size < 4100; size += 8 { // the last frame ends everywhere near the end of a page
+			mem := newMem(t)
+			l := mustOpen(t, mem, dir, smallLog())
+			must.OK(t, l.Group(1).Append(entries(1, 1, 1, 4096)))
+			must.OK(t, l.Group(1).Append(entries(2, 1, 1, size)))
+			if end == "stop" {
+				must.OK(t, l.Close())
+			} else {
+				must.OK(t, l.Mark())
+			}
+			mem = mem.KillProcess()
+			if report, err := log.Inspect(mem, dir, nil); err != nil || report.Torn != nil {
+				t.Fatalf("%s, %d bytes: the intact log has %v, %+v", end, size, err, report.Torn)
+			}
+			last := at(framesOf(t, mem), 1, 2)
+			write(t, mem, last.Path, (last.Offset+last.Length-1)&^4095, make([]byte, 4096))
+			if _, err := log.Open(mem, dir, smallLog()); !isDamage(err) {
+				t.Fatalf("%s, %d bytes: got %v, want damage", end, size, err)
+			}
+		}
+	}
+}

@@ -83,11 +83,14 @@
 //	kind 6  reset           index: last index of a snapshot; body: 8 bytes, its term
 //	kind 7  mark            sync mark with no body; only its synced offset matters
 //
+// The page after a sync mark begins with a copy of it, if the segment has such a page. The
+// copy has its own offset, and all bits of its salt are inverted. Later frames overwrite it.
+//
 // # Recovery
 //
 // Open reads the log up to the first invalid frame. The log is corrupt, and Open changes
-// nothing, if a later frame with the same salt records that the invalid bytes were synced, or
-// if the first frame of a later segment records that the segment ends after them. Otherwise
+// nothing, if a later frame with the same salt, or the copy of a mark, records that the invalid
+// bytes were synced, or if the first frame of a later segment records that the segment ends after them. Otherwise
 // the frame is the torn tail of an unacknowledged write, and Open truncates it.
 //
 // # Syncs

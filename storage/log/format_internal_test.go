@@ -194,3 +194,19 @@ func fixChecksums(b []byte) {
 		off += alignFrame(int64(h.length))
 	}
 }
+
+func TestMarkCopyGolden(t *testing.T) {
+	w := goldenTail(nil)
+	w.synced, w.copiesMark = w.end, true
+	page := w.appendMarkCopy(nil)
+	got := hex.Dump(page[:headerSize])
+	const path = "testdata/mark-copy-v1.golden"
+	if *update {
+		if err := os.WriteFile(path, []byte(got), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(path); got != string(want) {
+		t.Errorf("the format has changed (%v):\n%s", err, diffLines(got, string(want)))
+	}
+}

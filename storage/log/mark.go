@@ -103,6 +103,7 @@ func (w *writer) mark() {
 		return
 	}
 	w.tail.small(KindMark, 0, 0, 0, nil)
+	w.tail.copiesMark = true
 	w.flush(true)
 }
 
@@ -161,3 +162,6 @@ func (l *Log) syncInBackground() (more bool) {
 	}
 	return l.exclusiveLocked(done) == nil && l.idle.dirty
 }
+
+// ofMarkCopy returns the incarnation in the copy of a sync mark. Its salt differs, so that versions before 0.7.0 ignore the copy.
+func (in incarnation) ofMarkCopy() incarnation { return incarnation{number: in.number, salt: ^in.salt} }

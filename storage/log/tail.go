@@ -34,6 +34,7 @@ type tail struct {
 	claim       int64 // highest synced offset recorded in a written or buffered frame
 	dataEnd     int64 // end of the last frame that is not a sync mark
 	padded      int64 // end of the zeros from padAhead
+	copiesMark  bool  // the next writeSync ends with a sync mark, and adds its copy
 
 	page, other []byte   // the written bytes of the page that contains start, and a buffer for the next such page
 	contiguous  []byte   // buffer for writes that are synced immediately
@@ -173,12 +174,28 @@ func (t *tail) writeSync() error {
 	for _, b := range bufs {
 		whole = append(whole, b...)
 	}
-	if err := t.seg.writeSync(t.padAhead(whole), t.start&^(pageSize-1)); err != nil {
+	if err := t.seg.writeSync(t.padAhead(t.appendMarkCopy(whole)), t.start&^(pageSize-1)); err != nil {
 		return err
 	}
 	t.wrote(next)
 	t.synced = t.start
 	return nil
+}
+
+// appendMarkCopy appends a page with the copy of a sync mark, which survives the loss of the mark's own page. The tail does not
+// advance, so later frames overwrite the copy.
+func (t *tail) appendMarkCopy(pages []byte) []byte {
+	offset, wanted := alignPage(t.end), t.copiesMark
+	t.copiesMark = false
+	if !wanted || offset+pageSize > t.seg.size {
+		return pages
+	}
+	from := len(pages)
+	pages = appendHeader(pages, &header{
+		length: headerSize, kind: KindMark, incarnation: t.incarnation.ofMarkCopy(), offset: offset, synced: t.synced,
+	})
+	binary.LittleEndian.PutUint32(pages[from+4:], crc32.Checksum(pages[from:], castagnoli))
+	return append(pages, zeroPage[headerSize:]...)
 }
 
 // padAhead appends zeros to a write if it reaches blocks that were never written. That gains nothing for

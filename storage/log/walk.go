@@ -247,10 +247,16 @@ func (f *segmentFile) scanRemains(off int64, anySalt bool) (remains, error) {
 
 // note records the frame whose header h was found at offset.
 func (re *remains) note(r *frameReader, h *header, offset int64) error {
-	if h.incarnation != r.incarnation || h.offset != offset {
+	switch {
+	case h.offset != offset:
+		return nil
+	case h.incarnation == r.incarnation:
+		re.end = max(re.end, min(r.size, offset+alignFrame(int64(h.length))))
+	case h.incarnation == r.incarnation.ofMarkCopy():
+		r = &frameReader{f: r.f, path: r.path, size: r.size, incarnation: h.incarnation}
+	default:
 		return nil
 	}
-	re.end = max(re.end, min(r.size, offset+alignFrame(int64(h.length))))
 	fr, reason, err := r.read(offset)
 	if err == nil && reason == "" {
 		re.claim = max(re.claim, fr.synced)
