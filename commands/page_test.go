@@ -151,6 +151,11 @@ always free memory in the background.
 - With multiple partitions, a script can access only keys in the partition of its first key, and its KEYS, SCAN and DBSIZE cover only
   that partition. Other partitions are not blocked.
 
+## Blocked clients
+
+A blocked XREAD is served after a whole batch of writes, not after each of them. It can therefore miss an entry that the next command of a pipeline deletes or trims.
+[Pipelines](../reference/pipelines.md#ordering) has the ordering rules.
+
 ## Users
 
 ACL rules work as in Redis. [Users](../run/security.md#users) are replicated to all nodes and persist without ACL SAVE. Valkey's
