@@ -27,6 +27,7 @@
 //  7. Raft sees no response to an entry that it has not stored (early.go).
 //  8. A replica votes and leads only with the log and the configuration that it has stored (reload.go).
 //  9. A leadership transfer starts an election only in its own term (transfer.go).
+//  10. A replica renews no lease while it decides on a vote, or waits to store a later term (heartbeat.go).
 //
 // The package never decodes a log entry. Imported by replication, and by server for ErrOtherHistory.
 package raftshim

@@ -18,11 +18,34 @@ func (sh *Shim) SetHeartbeatHandler(beat func(raft.RPC)) {
 		return
 	}
 	sh.Transport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		a, ok := rpc.Command.(*raft.AppendEntriesRequest)
-		if ok && sh.terms != nil && sh.terms.DuringTerm(a.Term, func() { beat(rpc) }) {
+		if sh.beatsAtOnce(rpc, beat) {
 			sh.MetLeader()
 			return
 		}
-		sh.deliver(rpc)
+		select {
+		case <-sh.ended:
+		case sh.slowBeats <- rpc:
+		}
 	})
+}
+
+// beatsAtOnce handles a heartbeat on the fast path, if it may. The response renews the leader's lease, so
+// it must wait while this replica decides on a vote, or has yet to store a later term.
+func (sh *Shim) beatsAtOnce(rpc raft.RPC, beat func(raft.RPC)) bool {
+	a, ok := rpc.Command.(*raft.AppendEntriesRequest)
+	if !ok || sh.terms == nil || !sh.electing.TryRLock() {
+		return false
+	}
+	defer sh.electing.RUnlock()
+	return a.Term >= sh.wantedTerm.Load() && sh.terms.DuringTerm(a.Term, func() { beat(rpc) })
+}
+
+// wantTerm records that Raft is about to store a term.
+func (sh *Shim) wantTerm(term uint64) {
+	for {
+		wanted := sh.wantedTerm.Load()
+		if term <= wanted || sh.wantedTerm.CompareAndSwap(wanted, term) {
+			return
+		}
+	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -49,4 +50,32 @@ func TestTermNeverFalls(t *testing.T) {
 			t.Errorf("term %d on disk", got)
 		}
 	})
+}
+
+// An acknowledged heartbeat renews the leader's lease, which promises that this replica does not vote.
+func TestReplicaThatCannotStoreATermAcknowledgesNoHeartbeat(t *testing.T) {
+	for name, begin := range map[string]any{
+		"vote":          &raft.RequestVoteRequest{RPCHeader: header("3"), Term: 6, LastLogIndex: 1, LastLogTerm: 1, LeadershipTransfer: true},
+		"own candidacy": &raft.TimeoutNowRequest{RPCHeader: header("2")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h := newByHand()
+				p := openByHand(t, vfs.NewMem(), h, time.Hour)
+				h.heartbeat("2", 5)
+				p.stable.full.Store(true)
+				go h.message(begin)
+				synctest.Wait()
+				heard := make(chan raft.RPCResponse, 1)
+				go func() { heard <- h.heartbeat("2", 5) }()
+				time.Sleep(time.Second)
+				p.stable.full.Store(false)
+				if a := (<-heard).Response.(*raft.AppendEntriesResponse); a.Success {
+					t.Errorf("a heartbeat of term 5 is acknowledged: %+v", a)
+				}
+				synctest.Wait()
+				must.OK(t, p.stop())
+			})
+		})
+	}
 }

@@ -98,6 +98,11 @@ type Shim struct {
 	forgotLeader  time.Time     // the startup or the last reload; only Run uses it
 	transferredIn atomic.Uint64 // the term of the last accepted TimeoutNow
 
+	// electing is locked while Raft handles a vote request or a TimeoutNow, and read-locked by the fast path of heartbeats.
+	electing   sync.RWMutex
+	slowBeats  chan raft.RPC // the other heartbeats, for Run
+	wantedTerm atomic.Uint64 // the highest term that Raft has tried to store
+
 	heartbeats heartbeats
 	idle       idleAppends
 	pipelines  sync.Map // EarlyAppender by *earlyPipeline
@@ -109,6 +114,7 @@ func New(to Transport, replica Replica, o Options) *Shim {
 	sh := &Shim{
 		Transport: to, opts: o, replica: replica, terms: terms, reloadDue: syncx.NewSignal(),
 		rpcs: make(chan raft.RPC), commits: make(chan commitNotification, 1), ended: make(chan struct{}),
+		slowBeats: make(chan raft.RPC),
 	}
 	sh.keepCommitted()
 	return sh
@@ -154,17 +160,37 @@ func (sh *Shim) call(rpc raft.RPC) (response raft.RPCResponse, ok bool) {
 }
 
 // deliverAdmitted is like deliver, but waits until a snapshot is installed, because admit must judge
-// the next message by the new state.
+// the next message by the new state. No heartbeat reaches Raft while it decides on an election.
 func (sh *Shim) deliverAdmitted(rpc raft.RPC) bool {
-	if _, isSnapshot := rpc.Command.(*raft.InstallSnapshotRequest); !isSnapshot {
-		return sh.deliver(rpc)
+	switch rpc.Command.(type) {
+	case *raft.InstallSnapshotRequest:
+		sh.installing.Store(true)
+		defer sh.installing.Store(false)
+		return sh.relay(rpc)
+	case *raft.RequestVoteRequest:
+		sh.electing.Lock()
+		defer sh.electing.Unlock()
+		return sh.relay(rpc)
+	case *raft.TimeoutNowRequest:
+		sh.electing.Lock()
+		defer sh.electing.Unlock()
+		return sh.awaitEarlier() && (sh.refusesLateTransfer(rpc) || sh.relay(rpc))
 	}
-	sh.installing.Store(true)
-	defer sh.installing.Store(false)
+	return sh.deliver(rpc)
+}
+
+// relay is like deliver, but returns only when Raft has responded.
+func (sh *Shim) relay(rpc raft.RPC) bool {
 	response, ok := sh.call(rpc)
 	if ok {
 		rpc.RespChan <- response
 	}
+	return ok
+}
+
+// awaitEarlier waits until Raft has handled the messages that were delivered. It returns false if Raft has shut down.
+func (sh *Shim) awaitEarlier() bool {
+	_, ok := sh.call(raft.RPC{}) // Raft rejects a message without a header, and changes nothing
 	return ok
 }
 
@@ -192,6 +218,10 @@ func (sh *Shim) Run(openedAt time.Time) {
 			if end > 0 {
 				handed = end // Raft may still be storing these entries, but handles later messages only afterwards
 			}
+		case rpc := <-sh.slowBeats:
+			if !sh.deliver(rpc) {
+				return
+			}
 		case due = <-sh.commits:
 		}
 		sh.reloadIfStale()
@@ -207,12 +237,12 @@ func (sh *Shim) Run(openedAt time.Time) {
 
 // admit returns the message as Raft should receive it. It returns false if the shim has handled the message itself.
 func (sh *Shim) admit(rpc raft.RPC) (raft.RPC, bool) {
-	if sh.refusesAfterStart(rpc) || sh.refusesLateTransfer(rpc) || sh.otherHistory(&rpc) || sh.wantsSnapshot(rpc) ||
+	if sh.refusesAfterStart(rpc) || sh.otherHistory(&rpc) || sh.wantsSnapshot(rpc) ||
 		sh.acceptsAppliedSnapshot(rpc) || sh.refusesLacking(rpc) || !sh.complete(rpc) || !sh.replica.Admit(rpc) {
 		return rpc, false
 	}
 	sh.observe(rpc)
-	return sh.ballot(boundCommit(sh.acceptCompacted(rpc))), true
+	return sh.ballot(sh.matchSnapshot(boundCommit(sh.acceptCompacted(rpc)))), true
 }
 
 // complete reassembles a large message that the leader has sent in parts, and reports whether the message is complete. If parts are

@@ -75,10 +75,11 @@ func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport rafts
 	store, err := snapshot.Open(disk, "/", 1)
 	must(err)
 	p := &bareReplica{servers: servers, log: l.Group(1)}
-	snapshots, stable := raftstore.NewSnapshots(store, p.log), raftstore.NewStable(p.log)
+	snapshots := raftstore.NewSnapshots(store, p.log)
+	p.stable.Stable = raftstore.NewStable(p.log)
 	o := raftshim.Options{
 		Node: 1, ElectionTimeout: electionTimeout, Links: new(raftshim.Links), QuorumCheck: new(raftshim.QuorumCheck),
-		Log: raftstore.NewLog(snapshots), Stable: stable, Snapshots: snapshots, StoredCommit: p.committed.Load,
+		Log: raftstore.NewLog(snapshots), Stable: &p.stable, Snapshots: snapshots, StoredCommit: p.committed.Load,
 		Logger: slog.New(slog.DiscardHandler), Wall: time.Now, Fatal: func(err error) { t.Error(err) },
 	}
 	o.Links.Init()
@@ -102,6 +103,19 @@ func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport rafts
 	return p
 }
 
+// fillableStable is a stable store that cannot store a term while full is set.
+type fillableStable struct {
+	*raftstore.Stable
+	full atomic.Bool
+}
+
+func (s *fillableStable) SetUint64(key []byte, value uint64) error {
+	if s.full.Load() {
+		return log.ErrNoSpace
+	}
+	return s.Stable.SetUint64(key, value)
+}
+
 // stateless is a state machine that accepts any snapshot.
 type stateless struct{ raft.MockFSM }
 
@@ -112,6 +126,7 @@ type bareReplica struct {
 	raft    *raft.Raft
 	shim    *raftshim.Shim
 	log     *log.Group
+	stable  fillableStable
 	servers []raft.Server
 	opened  atomic.Bool
 

@@ -119,6 +119,9 @@ func (s stableStore) Set(key, value []byte) error {
 // SetUint64 implements raft.StableStore. Raft panics if it cannot store a term, so that write blocks
 // until the disk has space. After any other error, the log stops the node.
 func (s stableStore) SetUint64(key []byte, value uint64) error {
+	if string(key) == KeyTerm {
+		s.shim.wantTerm(value)
+	}
 	err := s.StableStore.SetUint64(key, value)
 	if err == nil || string(key) != KeyTerm || !s.shim.replica.Opened() {
 		return err

@@ -63,9 +63,9 @@ func (sh *Shim) refusesLateTransfer(rpc raft.RPC) bool {
 	return false
 }
 
-// mayIgnoreLeader reports whether a vote request may be part of a leadership transfer. The term can
-// change while a TimeoutNow waits for Raft, and the sender can demote this replica while it is in
-// flight.
+// mayIgnoreLeader reports whether a vote request may be part of a leadership transfer. Raft's own
+// timer can change the term before it handles a TimeoutNow, and the sender can demote this replica
+// while the message is in flight.
 func (sh *Shim) mayIgnoreLeader(r *raft.RequestVoteRequest) bool {
 	servers, err := sh.replica.Servers()
 	return err == nil && r.Term == sh.transferredIn.Load()+1 && hasVote(servers, sh.opts.Node)

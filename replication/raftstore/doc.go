@@ -9,6 +9,7 @@
 //     exist.
 //  3. List returns only verified snapshots. The result of Open can be read in two ways: in sections, by this node's state machine, or
 //     as raw bytes to be sent to another node, which verifies them on arrival.
+//  4. GetLog returns only entries that were stored, because Raft may send or apply whatever it gets.
 //
 // Imported by server; imports storage and hashicorp/raft.
 package raftstore

@@ -46,10 +46,6 @@ func (l *Log) GetLog(index uint64, to *raft.Log) error {
 	var e log.Entry
 	if err := l.group.Entry(index, &e); err != nil {
 		if errors.Is(err, log.ErrNotFound) {
-			if list := l.snapshots.store.Candidates(); len(list) > 0 && list[0].Index == index {
-				*to = raft.Log{Index: index, Term: list[0].Term, Type: raft.LogNoop} // Raft checks the next entry's predecessor against this one
-				return nil
-			}
 			return raft.ErrLogNotFound
 		}
 		return err
