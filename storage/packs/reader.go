@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // reader reads the checksummed blocks (parts) of one pack file.
@@ -28,10 +30,14 @@ func (r *reader) bytes(offset, n int64) ([]byte, error) {
 		return nil, r.damage(max(offset, 0), fmt.Sprintf("unexpected end of file while reading %d bytes", n))
 	}
 	r.buf = slices.Grow(r.buf[:0], int(n))[:n]
-	if got, err := r.from.ReadAt(r.buf, offset); got < len(r.buf) {
+	switch got, err := r.from.ReadAt(r.buf, offset); {
+	case got == len(r.buf):
+		return r.buf, nil
+	case vfs.IsShortage(err):
+		return nil, fmt.Errorf("read packs: %w", err)
+	default:
 		return nil, r.damage(offset+int64(got), fmt.Sprintf("read failed: %v", err))
 	}
-	return r.buf, nil
 }
 
 // part verifies the checksum of the n-byte block at offset, and returns its codec byte and data. They are valid until the next read.

@@ -5,6 +5,8 @@ import (
 	iofs "io/fs"
 	"path/filepath"
 	"slices"
+
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // A missing or corrupt pack is repaired by writing it again. Its Record then reads from the new file.
@@ -31,7 +33,7 @@ func (s *Store) Unreadable(number uint64) []*Record {
 	}
 	return slices.DeleteFunc(records, func(r *Record) bool {
 		_, err := r.Copy()
-		return err == nil
+		return err == nil || vfs.IsShortage(err)
 	})
 }
 

@@ -115,6 +115,9 @@ func (s *Store) load(number uint64) error {
 		}
 		var rows []row
 		rows, _, f.tableErr = r.table()
+		if vfs.IsShortage(f.tableErr) {
+			return f.tableErr
+		}
 		if f.tableErr != nil {
 			rows = r.scan()
 		}

@@ -21,7 +21,8 @@ type Stalls struct {
 	Read time.Duration
 }
 
-// Watch wraps inner to detect a disk that hangs.
+// Watch wraps inner to detect a disk that hangs. Opens and reads wait during a shortage (see
+// IsShortage), which so looks like a slow disk.
 func Watch(inner FS) (watched FS, stalls func() Stalls) {
 	w := &watchedFS{inner: inner, open: map[uint64]watchedOp{}}
 	return w, w.stalls
@@ -82,7 +83,7 @@ func (w *watchedFS) stalls() (s Stalls) {
 
 func (w *watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	defer w.end(w.begin(0))
-	f, err := w.inner.OpenFile(name, flag, perm)
+	f, err := retryWhile(IsShortage, func() (File, error) { return w.inner.OpenFile(name, flag, perm) })
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +112,7 @@ func (w *watchedFS) MkdirAll(dir string, perm fs.FileMode) error {
 
 func (w *watchedFS) ReadDir(dir string) ([]string, error) {
 	defer w.end(w.begin(0))
-	return w.inner.ReadDir(dir)
+	return retryWhile(IsShortage, func() ([]string, error) { return w.inner.ReadDir(dir) })
 }
 
 func (w *watchedFS) Stat(name string) (fs.FileInfo, error) {
@@ -121,7 +122,9 @@ func (w *watchedFS) Stat(name string) (fs.FileInfo, error) {
 
 func (w *watchedFS) SyncDir(dir string) error {
 	defer w.endSync(w.begin(0))
-	return w.inner.SyncDir(dir)
+	// Only opening the directory may be repeated. A failed sync is final.
+	_, err := retryWhile(lacksDescriptors, func() (any, error) { return nil, w.inner.SyncDir(dir) })
+	return err
 }
 
 func (w *watchedFS) Lock(path string) (io.Closer, error) {
@@ -164,12 +167,12 @@ func (f *watchedFile) readCached(b []byte, off int64) bool {
 
 func (f *watchedFile) ReadAt(b []byte, off int64) (int, error) {
 	defer f.fs.end(f.fs.beginRead(len(b)))
-	return f.inner.ReadAt(b, off)
+	return retryWhile(IsShortage, func() (int, error) { return f.inner.ReadAt(b, off) })
 }
 
 func (f *watchedFile) readOnce(b []byte, off int64) (int, error) {
 	defer f.fs.end(f.fs.beginRead(len(b)))
-	return Once(f.inner).ReadAt(b, off)
+	return retryWhile(IsShortage, func() (int, error) { return Once(f.inner).ReadAt(b, off) })
 }
 
 func (f *watchedFile) WriteAt(b []byte, off int64) (int, error) {
