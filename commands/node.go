@@ -86,7 +86,7 @@ type Operator interface {
 	Upgrade() error
 	// SyncClock steps the partitions' clocks to the system time, and returns the steps. With dryRun it changes nothing.
 	SyncClock(dryRun bool) ([]stats.ClockStep, error)
-	// Compact erases the deleted stream entries from the pack files and snapshots of all nodes.
+	// Compact erases the deleted stream entries from the pack files, snapshots and logs of all nodes.
 	Compact() error
 	// Modes returns the modes of the databases.
 	Modes() Modes

@@ -30,6 +30,6 @@ func (no node) Compact() error {
 	if err := no.n.compactor.Run(ctx); err != nil {
 		return fmt.Errorf("compaction is incomplete, and must be run again: %w", err)
 	}
-	no.n.logger.Info("deleted entries erased from all pack files and snapshots")
+	no.n.logger.Info("deleted entries erased from all pack files, snapshots and logs")
 	return nil
 }

@@ -73,7 +73,7 @@ func secretsIn(b []byte, secrets []string) []string {
 
 func wantErased(t *testing.T, fs vfs.FS, dir string, secrets []string) {
 	t.Helper()
-	for _, s := range append(inPacks(t, fs, dir, secrets), inFiles(t, fs, dir+"/snapshots", secrets)...) {
+	for _, s := range append(inPacks(t, fs, dir, secrets), slices.Concat(inFiles(t, fs, dir+"/snapshots", secrets), inFiles(t, fs, dir+"/log", secrets))...) {
 		t.Errorf("%s still holds secret %d", dir, slices.Index(secrets, s))
 	}
 }
@@ -93,13 +93,6 @@ func TestCompactErasesDeletedEntries(t *testing.T) {
 	c.Must(t, "MILLRACE COMPACT")
 	c.Must(t, "DEBUG PACK ALL")
 	wantErased(t, mem, servertest.DataDir, secrets)
-
-	for range 2 { // the manual's steps for the log
-		must.OK(t, p.stop(t))
-		p = start(t, mem, servertest.ByHand)
-	}
-	c = dial(t, p)
-	c.Must(t, "MILLRACE COMPACT")
 	if c.Must(t, "DEBUG DIGEST") != digest {
 		t.Error("the data has changed")
 	}

@@ -14,14 +14,14 @@ import (
 func newCompact() *cobra.Command {
 	cmd := clusterCommand(&cobra.Command{
 		Use:   "compact",
-		Short: "Erase deleted stream entries from pack files and snapshots",
-		Long: "Rewrite the pack files and snapshots that still hold deleted, trimmed or expired stream entries, on all nodes.\n" +
+		Short: "Erase deleted stream entries from pack files, snapshots and the log",
+		Long: "Rewrite the files that still hold deleted, trimmed or expired stream entries, on all nodes.\n" +
 			"Clients can continue meanwhile. The command succeeds only if every node has finished; otherwise run it again.\n" +
-			"The write-ahead log, backups and the archive can still hold the entries: see \"Erasing data\" in the manual.",
+			"Backups and the archive can still hold the entries: see \"Erasing data\" in the manual.",
 		Example: "  millrace compact",
 		Args:    noArgs,
 	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {
-		err := manage(c, cmd, "deleted entries are erased from all pack files and snapshots", "compact")
+		err := manage(c, cmd, "deleted entries are erased from all pack files, snapshots and logs", "compact")
 		if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
 			return fmt.Errorf("compaction is not confirmed, so run it again: %w", err)
 		}

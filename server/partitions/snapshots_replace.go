@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
@@ -36,4 +39,24 @@ func (s *Snapshotter) ReplaceAll(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// collectWithin is how long CollectLog waits for the archive.
+const collectWithin = 30 * time.Second
+
+// TurnLog begins a new log segment, whose number CollectLog takes.
+func (s *Snapshotter) TurnLog() (log.SegmentNum, error) { return s.disk.Log.Turn() }
+
+// CollectLog removes the log segments before the given one. ReplaceAll must have returned since TurnLog.
+func (s *Snapshotter) CollectLog(ctx context.Context, first log.SegmentNum) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, collectWithin)
+	defer cancel()
+	pinned := syncx.Until(ctx, 100*time.Millisecond, func() bool {
+		err = s.collect()
+		return err != nil || s.disk.Log.Oldest() >= first
+	})
+	if pinned != nil {
+		return errors.New("earlier segments of the write-ahead log are still needed: with backup-log, wait until the archive has caught up")
+	}
+	return err
 }

@@ -40,8 +40,9 @@ type Log struct {
 	groupsMu sync.RWMutex
 	groups   map[GroupID]*Group
 
-	spare   spare
-	collect sync.Mutex // serializes Collect
+	spare       spare
+	collect     sync.Mutex // serializes Collect and Turn, and protects recycleFrom
+	recycleFrom SegmentNum // earlier segments are not recycled
 
 	begun    incarnation // the segment that Open started
 	short    atomic.Bool // the disk had no space for a full-size segment; see Short

@@ -1,8 +1,8 @@
 // Package compaction implements MILLRACE COMPACT, which erases deleted stream entries from the pack
-// files and snapshots of all nodes. It has two phases:
+// files, snapshots and logs of all nodes. It has two phases:
 //
 //	rewrite  each leader logs rewrites until its partition references no bytes of a deleted entry
-//	purge    each node applies them, replaces its snapshots, and removes the unreferenced packs
+//	purge    each node applies them, replaces its snapshots and log, and removes the unreferenced packs
 //
 // Invariants:
 //

@@ -53,13 +53,32 @@ func (c *Compactor) purge(ctx context.Context) (covered []uint32, err error) {
 		return nil, err
 	}
 	defer c.running.Unlock()
+	if _, err := c.catchUpAll(ctx); err != nil { // the log then has all commands that added the deleted entries
+		return nil, err
+	}
+	first, err := c.set.Snapshotter.TurnLog()
+	if err != nil {
+		return nil, err
+	}
+	covered, err = c.catchUpAll(ctx) // the snapshots then cover the earlier segments
+	if err != nil {
+		return nil, err
+	}
+	if err := c.set.Packer.Purge(ctx, c.set.Snapshotter.ReplaceAll); err != nil {
+		return nil, err
+	}
+	return covered, c.set.Snapshotter.CollectLog(ctx, first)
+}
+
+// catchUpAll is catchUp for all replicas, and returns their partitions.
+func (c *Compactor) catchUpAll(ctx context.Context) (covered []uint32, err error) {
 	for _, pt := range c.set.All() {
 		if err := catchUp(ctx, pt); err != nil {
 			return nil, fmt.Errorf("partition %s: %w", pt.ID, err)
 		}
 		covered = append(covered, uint32(pt.ID))
 	}
-	return covered, c.set.Packer.Purge(ctx, c.set.Snapshotter.ReplaceAll)
+	return covered, nil
 }
 
 // catchUp blocks until a replica has applied all committed log entries.
