@@ -19,7 +19,6 @@ type commitTrackingLog interface {
 	MarkCommitted(upto func() uint64)
 	Committed() uint64
 	Differs(index, term uint64) bool
-	EndsSnapshot(index, term uint64) bool
 	Term(index uint64) (term uint64, known bool)
 }
 
@@ -70,20 +69,6 @@ func (sh *Shim) afterSnapshot(a *raft.AppendEntriesRequest) *raft.AppendEntriesR
 	rest := *a
 	rest.PrevLogEntry, rest.PrevLogTerm, rest.Entries = newest.Index, a.Entries[i].Term, a.Entries[i+1:]
 	return &rest
-}
-
-// matchSnapshot removes the predecessor from an append that follows the newest snapshot. Raft would
-// look for that entry in the log, and reject the append.
-func (sh *Shim) matchSnapshot(rpc raft.RPC) raft.RPC {
-	l, tracks := sh.opts.Log.(commitTrackingLog)
-	a, isAppend := rpc.Command.(*raft.AppendEntriesRequest)
-	if !tracks || !isAppend || a.PrevLogEntry >= sh.raft.LastIndex() || !l.EndsSnapshot(a.PrevLogEntry, a.PrevLogTerm) {
-		return rpc
-	}
-	matched := *a
-	matched.PrevLogEntry, matched.PrevLogTerm = 0, 0
-	rpc.Command = &matched
-	return rpc
 }
 
 // acceptsAppliedSnapshot acknowledges a late snapshot whose entries this replica has already applied.

@@ -2,6 +2,7 @@ package raftshim_test
 
 import (
 	"errors"
+	"io"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -56,5 +57,40 @@ func TestAppendMayFollowTheLastEntryOfASnapshot(t *testing.T) {
 		if last := p.raft.LastIndex(); last != 22 {
 			t.Errorf("the log ends at %d, want 22", last)
 		}
+	})
+}
+
+// After a restart, Raft takes the replayed state for its last snapshot, and does not know the real one.
+func TestLeaderContinuesAfterASnapshotThatRaftDoesNotKnow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newByHand()
+		servers := []raft.Server{{ID: "1", Address: "1"}, {ID: "2", Address: "2", Suffrage: raft.Nonvoter}}
+		p := openAmong(t, servers, vfs.NewMem(), h, time.Second)
+		time.Sleep(5 * time.Second)
+		must.OK(t, p.raft.Barrier(0).Error())
+		last, term := p.raft.LastIndex(), p.raft.CurrentTerm()
+		sink, err := p.snapshots.Create(1, last, term, raft.Configuration{Servers: servers}, 1, nil)
+		must.OK(t, err)
+		must.OK(t, errors.Join(sink.Close(), p.log.Reset(last, term), p.raft.Barrier(0).Error()))
+
+		_, follower := raft.NewInmemTransport("2")
+		h.Connect("2", follower)
+		for snapshots, continued := 0, false; !continued; {
+			switch rpc := <-follower.Consumer(); r := rpc.Command.(type) {
+			case *raft.InstallSnapshotRequest:
+				_, err := io.Copy(io.Discard, rpc.Reader)
+				rpc.Respond(&raft.InstallSnapshotResponse{Term: term, Success: true}, err)
+				snapshots++
+			case *raft.AppendEntriesRequest:
+				continued = r.PrevLogEntry == last && r.PrevLogTerm == term
+				rpc.Respond(&raft.AppendEntriesResponse{Term: term, Success: continued || r.PrevLogEntry == 0}, nil)
+			}
+			if snapshots > 1 {
+				t.Error("the leader sends its snapshot again")
+				break
+			}
+		}
+		h.Disconnect("2")
+		must.OK(t, p.stop())
 	})
 }

@@ -242,7 +242,7 @@ func (sh *Shim) admit(rpc raft.RPC) (raft.RPC, bool) {
 		return rpc, false
 	}
 	sh.observe(rpc)
-	return sh.ballot(sh.matchSnapshot(boundCommit(sh.acceptCompacted(rpc)))), true
+	return sh.ballot(boundCommit(sh.acceptCompacted(rpc))), true
 }
 
 // complete reassembles a large message that the leader has sent in parts, and reports whether the message is complete. If parts are

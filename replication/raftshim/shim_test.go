@@ -76,6 +76,7 @@ func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport rafts
 	must(err)
 	p := &bareReplica{servers: servers, log: l.Group(1)}
 	snapshots := raftstore.NewSnapshots(store, p.log)
+	p.snapshots = snapshots
 	p.stable.Stable = raftstore.NewStable(p.log)
 	o := raftshim.Options{
 		Node: 1, ElectionTimeout: electionTimeout, Links: new(raftshim.Links), QuorumCheck: new(raftshim.QuorumCheck),
@@ -123,12 +124,13 @@ func (*stateless) Restore(io.ReadCloser) error { return nil }
 
 // bareReplica is Raft behind a shim, without a partition. It is healthy and never waits for a link.
 type bareReplica struct {
-	raft    *raft.Raft
-	shim    *raftshim.Shim
-	log     *log.Group
-	stable  fillableStable
-	servers []raft.Server
-	opened  atomic.Bool
+	raft      *raft.Raft
+	shim      *raftshim.Shim
+	log       *log.Group
+	stable    fillableStable
+	snapshots raft.SnapshotStore
+	servers   []raft.Server
+	opened    atomic.Bool
 
 	committed atomic.Uint64
 	loops     sync.WaitGroup

@@ -1,13 +1,12 @@
 package raftshim
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"runtime"
-	"runtime/debug"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -70,13 +69,16 @@ func isConfiguration(e *raft.Log) bool { return e.Type == raft.LogConfiguration 
 func (l logStore) GetLog(index uint64, to *raft.Log) error {
 	sh := l.shim
 	err := l.LogStore.GetLog(index, to)
-	if err == nil || errors.Is(err, raft.ErrLogNotFound) || !sh.replica.Opened() || sh.raft.State() == raft.Shutdown {
+	if errors.Is(err, raft.ErrLogNotFound) {
+		return sh.termOfSnapshot(index, to)
+	}
+	if err == nil || !sh.replica.Opened() || sh.raft.State() == raft.Shutdown {
 		return err
 	}
 	if index > sh.raft.AppliedIndex() {
 		sh.opts.Fatal(fmt.Errorf("read log entry %d: %w", index, err))
 		// Only this caller panics. The others must return, or Raft cannot shut down.
-		if bytes.Contains(debug.Stack(), []byte(".processLogs(")) {
+		if raftCaller() == "processLogs" {
 			runtime.Goexit()
 		}
 		return err
@@ -86,6 +88,34 @@ func (l logStore) GetLog(index uint64, to *raft.Log) error {
 	}
 	sh.replica.RequestSnapshot(index)
 	return err
+}
+
+// termOfSnapshot answers for the last entry of the newest snapshot, but only to the callers that
+// compare its term. Any other would send or apply an entry that has lost its content.
+func (sh *Shim) termOfSnapshot(index uint64, to *raft.Log) error {
+	if caller := raftCaller(); caller != "setPreviousLog" && caller != "appendEntries" {
+		return raft.ErrLogNotFound
+	}
+	newest, err := sh.newestSnapshot()
+	if err != nil || newest.Index != index {
+		return raft.ErrLogNotFound
+	}
+	*to = raft.Log{Index: index, Term: newest.Term}
+	return nil
+}
+
+// raftCaller returns the name of the innermost method of raft.Raft on the stack, or "".
+func raftCaller() string {
+	var calls [16]uintptr
+	frames := runtime.CallersFrames(calls[:runtime.Callers(2, calls[:])])
+	for more := true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		if _, method, found := strings.Cut(frame.Function, "hashicorp/raft.(*Raft)."); found {
+			return method
+		}
+	}
+	return ""
 }
 
 // abort stops the node, and ends the calling goroutine of Raft.

@@ -48,15 +48,6 @@ func (l *Log) Term(index uint64) (term uint64, known bool) {
 	return 0, false
 }
 
-// EndsSnapshot reports whether an entry is the last one of the newest snapshot, and no longer in the log.
-func (l *Log) EndsSnapshot(index, term uint64) bool {
-	if _, err := l.group.Term(index); err == nil {
-		return false
-	}
-	list := l.snapshots.store.Candidates()
-	return len(list) > 0 && list[0].Index == index && list[0].Term == term
-}
-
 // Differs reports whether this replica is known to have an entry at index with a different term.
 func (l *Log) Differs(index, term uint64) bool {
 	if has, known := l.Term(index); known {
