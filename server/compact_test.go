@@ -141,3 +141,15 @@ func TestCompactSucceedsOnlyOnAllReplicas(t *testing.T) {
 		tr.wantAlone(i, 1, 200)
 	}
 }
+
+// After a restart, Raft takes no snapshot of a group until it has applied an entry.
+func TestCompactErasesTheLogOfARestartedCluster(t *testing.T) {
+	t.Parallel()
+	disk := newDisk()
+	p := start(t, disk, servertest.ByHand, clustered(nil))
+	secrets := deleteSecrets(t, dial(t, p), []string{"DEL $"})
+	must.OK(t, p.stop(t))
+	p = start(t, disk, servertest.ByHand, clustered(nil))
+	dial(t, p).Must(t, "MILLRACE COMPACT")
+	wantErased(t, disk, servertest.DataDir, secrets)
+}

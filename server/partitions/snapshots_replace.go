@@ -51,12 +51,15 @@ func (s *Snapshotter) TurnLog() (log.SegmentNum, error) { return s.disk.Log.Turn
 func (s *Snapshotter) CollectLog(ctx context.Context, first log.SegmentNum) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, collectWithin)
 	defer cancel()
-	pinned := syncx.Until(ctx, 100*time.Millisecond, func() bool {
-		err = s.collect()
+	pinned := syncx.Until(ctx, time.Second, func() bool {
+		err = errors.Join(s.snapshotOfMeta(), s.collect()) // just after a start, the meta group may have taken none
 		return err != nil || s.disk.Log.Oldest() >= first
 	})
-	if pinned != nil {
-		return errors.New("earlier segments of the write-ahead log are still needed: with backup-log, wait until the archive has caught up")
+	switch {
+	case pinned == nil:
+		return err
+	case s.set.archiveLags.Load():
+		return errors.New("the archive still needs earlier segments of the write-ahead log: wait until it has caught up")
 	}
-	return err
+	return errors.New("a Raft group still needs earlier segments of the write-ahead log")
 }
