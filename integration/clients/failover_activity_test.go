@@ -131,7 +131,7 @@ func (a *activity) summary(fault time.Time, lost int) string {
 		a.name, pause.Seconds(), len(a.keys), lost, len(a.failures), texts[:min(len(texts), 4)])
 }
 
-// sentinelProgram is a client in another language. clients/README.md describes its input and output.
+// sentinelProgram is a client in another language. integration/clients/README.md describes its input and output.
 type sentinelProgram struct {
 	dir   string
 	seeds []string

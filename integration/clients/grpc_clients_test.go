@@ -19,7 +19,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// The programs in clients/api call the API with JavaScript libraries, and check the responses.
+// The programs in integration/clients/api call the API with JavaScript libraries, and check the responses.
 
 // protos returns the directory with the API's .proto files.
 func protos(t *testing.T) string {

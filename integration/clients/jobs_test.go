@@ -8,7 +8,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 )
 
-// These tests exercise job queue libraries, using the programs in clients/programs. Each program adds jobs, some of which are delayed
+// These tests exercise job queue libraries, using the programs in integration/clients/programs. Each program adds jobs, some of which are delayed
 // or fail at first, and exits with an error unless all jobs complete. The Go libraries are tested in the module integration/programs.
 
 func TestBullMQ(t *testing.T)   { playNodeJobs(t, "bullmq.mjs") }

@@ -10,7 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/goredis"
 )
 
-// These tests exercise lock and rate limiter libraries, using the programs in clients/programs. A lock program acquires a lock, checks
+// These tests exercise lock and rate limiter libraries, using the programs in integration/clients/programs. A lock program acquires a lock, checks
 // that a second client is refused, and extends and releases the lock. A rate limiter program counts and rejects calls. Each program
 // exits with an error if a step fails. The Go libraries are tested in the module integration/programs.
 

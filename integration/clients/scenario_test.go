@@ -19,7 +19,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// This file is the server side of the scenario in clients/README.md, which every client library must pass. It runs the server, kills
+// This file is the server side of the scenario in integration/clients/README.md, which every client library must pass. It runs the server, kills
 // it, and checks its state.
 
 const (

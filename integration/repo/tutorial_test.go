@@ -7,7 +7,7 @@ import (
 )
 
 // Each code block of the tutorial consists of whole lines of examples/exports, with the same relative
-// indentation. TestTutorial in package integration runs that example.
+// indentation. TestTutorial in integration/manual runs that example.
 func TestCodeOfTutorialIsInItsExample(t *testing.T) {
 	t.Chdir(root)
 	page := textOf(t, "docs/build/tutorial.md")
