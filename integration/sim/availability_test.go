@@ -147,6 +147,20 @@ func TestRestartAndRemovalNeedLinksThatRespond(t *testing.T) {
 	}
 }
 
+// As after the restart of another node, the link is down for a moment, and the assessment does not know it.
+func TestRemovalWaitsForALinkThatIsReconnecting(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		defer w.end()
+		w.compareEvery = time.Hour
+		return steps(w.form, sleep(5*time.Second), func() error {
+			self := w.ids(0)[0]
+			w.network.Delay(w.members[1].bus, w.members[2].bus, 20*time.Millisecond)
+			w.network.Reset(w.members[1].bus, w.members[2].bus)
+			return w.adminStep("REMOVE", self)()
+		})
+	})
+}
+
 func TestStallOutsideTheLogIsDetected(t *testing.T) {
 	simulateWith(t, 1, func(w *world) []string {
 		defer w.end()

@@ -18,6 +18,10 @@ import (
 // pingWithin is how long a node has to respond in CheckLinks.
 const pingWithin = 2 * time.Second
 
+// connectWithin is how long CheckLinks repeats a test that fails at once. A node that has just restarted
+// may still be connecting to the others.
+const connectWithin = time.Second
+
 // callable returns this node and those that it can call. That includes nodes that cannot connect to
 // this one: a node that is cut off must still learn that the others work without it.
 func (m *Monitor) callable() []uint64 {
@@ -34,6 +38,17 @@ func (m *Monitor) callable() []uint64 {
 func (m *Monitor) CheckLinks(ctx context.Context) (unconfirmed []fitness.Pair) {
 	ctx, cancel := context.WithTimeout(ctx, 2*pingWithin)
 	defer cancel()
+	for until := time.Now().Add(connectWithin); ; {
+		unconfirmed = m.checkLinksOnce(ctx)
+		nodes := m.callable()
+		mayComeUp := func(p fitness.Pair) bool { return slices.Contains(nodes, p.A) && slices.Contains(nodes, p.B) }
+		if !slices.ContainsFunc(unconfirmed, mayComeUp) || time.Now().After(until) || !syncx.Sleep(ctx, connectWithin/10) {
+			return unconfirmed
+		}
+	}
+}
+
+func (m *Monitor) checkLinksOnce(ctx context.Context) (unconfirmed []fitness.Pair) {
 	results := map[uint64]rpc.Result[[]uint64]{}
 	for _, r := range checkLinks.All(ctx, m.c.RPC, m.callable(), true) {
 		results[r.Node] = r
