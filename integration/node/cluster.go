@@ -205,7 +205,7 @@ func (tr *Cluster) Follower() int {
 }
 
 // AwaitStable waits until every node reports that all nodes are up, are voters, and lead their preferred partitions. After that,
-// leadership does not move on its own.
+// no automatic leadership transfer occurs.
 func (tr *Cluster) AwaitStable() {
 	tr.T.Helper()
 	for i, m := range tr.Nodes {
