@@ -85,7 +85,10 @@ func (o *osFile) DataSync() error {
 }
 
 func (o *osFile) Allocate(off, n int64) error {
-	err := o.retry(func(fd int) error { return unix.Fallocate(fd, 0, off, n) })
+	err := o.retry(func(fd int) error {
+		overwriteInPlace(fd)
+		return unix.Fallocate(fd, 0, off, n)
+	})
 	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
 		return writeZeros(o, off, n)
 	}
