@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"errors"
+
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -35,7 +37,7 @@ type packUse struct {
 	waits        func(load func()) // see Machine.OnWait; may be nil
 	tolerant     bool              // a read error fails only the reply, not the command; see packWatcher.Tolerates
 	abortsAtLoss bool              // see untilLoss
-	lost         *losses           // nil unless the log entry has declared any
+	lost         *Losses           // nil unless the log entry has declared any, or its replay has gaps
 	scriptRead   *bool             // see Machine.ScriptReadPack; nil in a read
 	last         *streams.Pack     // the pack read most recently
 	steps        int               // script steps charged for the packs read so far
@@ -68,8 +70,29 @@ func (w *packWatcher) EntersPack(p *streams.Pack, half streams.Half, waits bool)
 	case !w.packs.mayWait:
 		w.loadOrAbort(p, half)
 	case w.packs.waits != nil:
-		w.packs.waits(func() { _, _ = p.Load(half) }) // the error is ignored here, because the stream reports it when it reads the pack
+		w.packs.waits(func() { w.await(p, half) })
 	}
+}
+
+// maxAwaits is how often a logged command loads a pack after a timeout, of ten seconds on a node.
+const maxAwaits = 5
+
+// await loads a pack. It ignores errors, which the stream reports when it reads the pack. A logged
+// command outwaits a transient one: it would otherwise halt its replica, and might be discarded.
+func (w *packWatcher) await(p *streams.Pack, half streams.Half) {
+	for range maxAwaits {
+		if _, err := p.Load(half); !w.Applying || !errors.Is(err, streams.ErrTransient) {
+			return
+		}
+	}
+}
+
+// HasLosses implements streams.LossWatcher.
+func (w *packWatcher) HasLosses() bool { return w.packs.lost.from(w.Level) != nil }
+
+// Lost implements streams.LossWatcher.
+func (w *packWatcher) Lost(p *streams.Pack, half streams.Half) bool {
+	return w.packs.lost.covers(p, half)
 }
 
 // loadOrAbort loads a block for a read that must not wait. A few blocks from the page cache cost less than a retry on a view.

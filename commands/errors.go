@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Except for Millrace's own commands, these messages match Redis exactly, because clients compare them.
@@ -188,6 +189,9 @@ func WithCode(err error) error {
 	code, _, more := strings.Cut(err.Error(), " ")
 	if more && code != "" && strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == "" {
 		return err
+	}
+	if errors.Is(err, streams.ErrTransient) {
+		return errors.New("TRYAGAIN " + err.Error())
 	}
 	return errors.New("ERR " + err.Error())
 }

@@ -5,10 +5,13 @@ func runGuarded(c *Call) error {
 	if err := guard(c); err != nil {
 		return err
 	}
-	if c.packs.lost != nil {
-		return runUnlessLost(c)
+	switch {
+	case c.packs.lost == nil:
+		return c.Command.Run(c)
+	case c.packs.lost.gaps != nil:
+		return c.packs.lost.gaps.run(c)
 	}
-	return c.Command.Run(c)
+	return runUnlessLost(c)
 }
 
 // guard rejects a command whose router did not know the mode of its database, or a topic among its keys.

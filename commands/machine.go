@@ -43,7 +43,9 @@ type Machine struct {
 	level        uint32            // feature level of the log entries
 	group        uint32            // see SetGroup
 	waits        func(load func()) // see OnWait
-	lost         *losses           // declared by the current log entry; usually nil
+	lost         *Losses           // declared by the current log entry; usually nil
+	gaps         *Losses           // replaces a nil lost after ReplayWithout
+	knownLosses  func() *Losses    // see OnPreload
 	scriptRead   bool              // see ScriptReadPack
 	initialSlots hashslot.Range    // see SetInitialSlots
 	slots        hashslot.Range    // the slots that the state currently owns
@@ -122,7 +124,7 @@ func (m *Machine) State() *keyspace.State { return m.state }
 // Begin starts applying the log entry with the given index and timestamp in Unix milliseconds.
 func (m *Machine) Begin(index uint64, timeMs int64) {
 	m.index, m.time = index, timeMs
-	m.lost, m.scriptRead = nil, false
+	m.lost, m.scriptRead = m.gaps, false
 }
 
 // ScriptReadPack reports whether a script of the current log entry has begun to read cold entries.
@@ -205,7 +207,7 @@ func (c *Call) run() ([]byte, *blocking.Wait) {
 		return AppendError(c.Out[:c.replyStart], err), nil
 	}
 	if c.packs.readErr != nil {
-		return AppendError(c.Out[:c.replyStart], WithCode(c.packs.readErr)), nil
+		return wire.AppendError(c.Out[:c.replyStart], "ERR "+c.packs.readErr.Error()), nil // not TRYAGAIN: the command has run
 	}
 	return c.Out, c.Wait
 }

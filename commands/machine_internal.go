@@ -35,6 +35,7 @@ func internals() []internal {
 		{name: internalOffload, run: applyRanges((*streams.PackBuilder).Add), level: feature.SharedPacks},
 		{name: internalRepack, run: applyRanges((*streams.PackBuilder).Rewrite), level: feature.SharedPacks},
 		{name: internalLost, run: applyLosses, level: feature.PackLosses},
+		{name: internalDropLost, run: applyDropLost, level: feature.LostJobs},
 		{name: "seen", run: infallible(applySeen)},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
 		{name: "tend", run: infallible(func(m *Machine, args [][]byte) { maintainStreams(m, args, nil) }), level: feature.Queues},

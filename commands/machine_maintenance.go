@@ -187,6 +187,7 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	if err != nil || s == nil {
 		return
 	}
+	c.gaps().beforeMaintenance(c, name, s)
 	t.forget -= c.DB.Forget(k, c.Now, t.forget)
 	addScheduled(c, name, k, s, t)
 	idle := dropIdle(c, name, s, t)

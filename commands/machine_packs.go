@@ -131,7 +131,11 @@ func Repack(blockBytes int64, ranges ...PackRange) [][]byte {
 }
 
 func rangesCommand(name string, blockBytes int64, ranges []PackRange) [][]byte {
-	args := append(make([][]byte, 0, 2+4*len(ranges)), []byte(name), strconv.AppendInt(nil, blockBytes, 10))
+	return appendRanges([][]byte{[]byte(name), strconv.AppendInt(nil, blockBytes, 10)}, ranges)
+}
+
+func appendRanges(args [][]byte, ranges []PackRange) [][]byte {
+	args = slices.Grow(args, 4*len(ranges))
 	for _, r := range ranges {
 		args = append(args, strconv.AppendInt(nil, int64(r.DB), 10), []byte(r.Name), r.From.AppendText(nil), r.To.AppendText(nil))
 	}
@@ -140,19 +144,28 @@ func rangesCommand(name string, blockBytes int64, ranges []PackRange) [][]byte {
 
 // parseRanges parses the arguments of offload or repack.
 func parseRanges(args [][]byte) (blockBytes int64, ranges []PackRange, err error) {
-	if len(args)%4 != 1 {
+	if len(args) == 0 {
 		return 0, nil, ErrSyntax
 	}
 	blockBytes, err = ParseInteger(args[0])
+	ranges, listErr := parseRangeList(args[1:])
+	return blockBytes, ranges, cmp.Or(err, listErr)
+}
+
+// parseRangeList is the inverse of appendRanges.
+func parseRangeList(args [][]byte) (ranges []PackRange, err error) {
+	if len(args)%4 != 0 {
+		return nil, ErrSyntax
+	}
 	ranges = make([]PackRange, 0, len(args)/4)
-	for one := range slices.Chunk(args[1:], 4) {
+	for one := range slices.Chunk(args, 4) {
 		db, dbErr := ParseInteger(one[0])
 		from, fromErr := parseID(one[2])
 		to, toErr := parseID(one[3])
 		err = cmp.Or(err, dbErr, fromErr, toErr)
 		ranges = append(ranges, PackRange{keyspace.StreamName{DB: int(db), Name: string(one[1])}, from, to})
 	}
-	return blockBytes, ranges, err
+	return ranges, err
 }
 
 // applyRanges returns the implementation of offload or repack.

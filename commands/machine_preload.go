@@ -7,6 +7,9 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
+// OnPreload sets the function that returns what the node's next log entry will declare, or nil.
+func (m *Machine) OnPreload(losses func() *Losses) { m.knownLosses = losses }
+
 // Missing returns a function that loads the next pack that a request would have to wait for, or nil if there is none. It has the same
 // concurrency rules as Read, but the function needs no lock.
 func (m *Machine) Missing(r Request, now int64) (load func() error) {
@@ -24,6 +27,9 @@ func (m *Machine) Missing(r Request, now int64) (load func() error) {
 
 func (m *Machine) firstMissing(db int, now int64, prefetch func(*Prefetcher)) (load func() error) {
 	pr := &Prefetcher{streams: m.state.PackedStream, db: db, now: now, values: m.table.valuesAt(m.level)}
+	if m.knownLosses != nil {
+		pr.lost = m.knownLosses().from(m.level)
+	}
 	defer func() { load = pr.missing }()
 	defer recoverWouldBlock(new(bool))
 	defer streams.Catch(new(error))

@@ -88,6 +88,9 @@ type Operator interface {
 	SyncClock(dryRun bool) ([]stats.ClockStep, error)
 	// Compact erases the deleted stream entries from the pack files, snapshots and logs of all nodes.
 	Compact() error
+	// LostEntries returns the reply of MILLRACE LOST, and DropLost deletes the entries of the reply with that digest. Both block.
+	LostEntries() ([]byte, error)
+	DropLost(digest string) (entries uint64, err error)
 	// Modes returns the modes of the databases.
 	Modes() Modes
 	// CountEntries returns the number of stream entries from start to end, whichever node holds the key. It may be slow.

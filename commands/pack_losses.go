@@ -21,6 +21,9 @@ import (
 // In the rest of that log entry, a command that would read them fails before it changes anything,
 // on every replica, whatever its own files hold. Command.Prefetch predicts what a write reads, so
 // a change to that prediction needs a feature level.
+//
+// From feature.LostJobs on, the commands of a group skip or postpone its lost pending entries instead
+// (streams.Stream.Lost). Those stay pending, because a copy may yet turn up.
 const (
 	internalLost = "lost"
 
@@ -104,19 +107,48 @@ func mergeNearest(all []Loss) (merged []Loss) {
 	return merged
 }
 
-// losses is what the current log entry has declared.
-type losses struct {
-	all []Loss
-	ids bool // some IDs are unreadable
+// Losses is a declaration of unreadable cold entries.
+type Losses struct {
+	all  []Loss
+	ids  bool // some IDs are unreadable
+	gaps *gaps
 }
 
-func applyLosses(m *Machine, args [][]byte) (err error) {
-	lost := new(losses)
+// declared reports whether there are any losses. ls may be nil.
+func (ls *Losses) declared() bool { return ls != nil && len(ls.all) > 0 }
+
+// from returns the losses that the commands of a feature level work around, or nil for none.
+func (ls *Losses) from(level uint32) *Losses {
+	if !ls.declared() || level < feature.LostJobs {
+		return nil
+	}
+	return ls
+}
+
+func (ls *Losses) covers(p *streams.Pack, half streams.Half) bool {
+	return slices.ContainsFunc(ls.all, func(l Loss) bool { return l.Covers(p, half) })
+}
+
+func applyLosses(m *Machine, args [][]byte) error {
+	lost, err := ParseLosses(args)
+	if err != nil {
+		return err
+	}
+	if m.gaps != nil {
+		lost.gaps = m.gaps.gaps
+	}
+	m.lost = lost
+	return nil
+}
+
+// ParseLosses parses the arguments of the command from DeclareLosses, after its name.
+func ParseLosses(args [][]byte) (lost *Losses, err error) {
+	lost = new(Losses)
 	for one := range slices.Chunk(args, numbersPerLoss) {
 		var n [numbersPerLoss]uint64
 		for i, arg := range one {
 			if n[i], err = strconv.ParseUint(string(arg), 10, 64); err != nil {
-				return ErrSyntax
+				return nil, ErrSyntax
 			}
 		}
 		l := Loss{
@@ -127,16 +159,15 @@ func applyLosses(m *Machine, args [][]byte) (err error) {
 		lost.all = append(lost.all, l)
 		lost.ids = lost.ids || l.IDs
 	}
-	m.lost = lost
-	return nil
+	return lost, nil
 }
 
 // lostPack is the panic value that aborts a read of a declared loss. Unlike a *streams.PackError,
 // it occurs on all replicas alike.
 type lostPack streams.PackNumber
 
-func (ls *losses) abortAt(p *streams.Pack, half streams.Half) {
-	if slices.ContainsFunc(ls.all, func(l Loss) bool { return l.Covers(p, half) }) {
+func (ls *Losses) abortAt(p *streams.Pack, half streams.Half) {
+	if ls.covers(p, half) {
 		panic(lostPack(p.Number()))
 	}
 }
@@ -162,7 +193,7 @@ func untilLoss(c *Call, read func() error) (err error) {
 func checkLosses(c *Call, prefetch func(*Prefetcher)) error {
 	c.packs.steps, c.packs.last = 0, nil // earlier reads depend on whether this replica builds a reply
 	return untilLoss(c, func() error {
-		prefetch(&Prefetcher{streams: c.State.PackedStream, db: c.DBIndex, now: c.Now, checks: c})
+		prefetch(&Prefetcher{streams: c.State.PackedStream, db: c.DBIndex, now: c.Now, checks: c, lost: c.packs.lost.from(c.Level)})
 		return nil
 	})
 }
@@ -176,6 +207,9 @@ func (pr *Prefetcher) checksAllPending() bool {
 // runUnlessLost runs a command of a log entry that has declared losses.
 func runUnlessLost(c *Call) error {
 	cmd := c.Command
+	if !c.packs.lost.declared() {
+		return cmd.Run(c)
+	}
 	if cmd.Class == Read && !cmd.Scripts {
 		c.DiscardReply = false // all replicas must stop at the same pack
 		return untilLoss(c, func() error { return cmd.Run(c) })
@@ -190,12 +224,12 @@ func runUnlessLost(c *Call) error {
 
 // rulesMeetLoss reports whether the maintenance of one of so many streams needs lost entries.
 func rulesMeetLoss(c *Call, s *keyspace.StreamValue, streams int) bool {
-	return c.packs.lost != nil && s.HasPacks() && checkLosses(c, func(pr *Prefetcher) { prefetchRules(pr, s, streams) }) != nil
+	return c.packs.lost.declared() && s.HasPacks() && checkLosses(c, func(pr *Prefetcher) { prefetchRules(pr, s, streams) }) != nil
 }
 
 // retentionMeetsLoss reports whether a trim of the stream's retention policy needs lost IDs.
 func retentionMeetsLoss(c *Call, s *keyspace.StreamValue, t streams.Trim) bool {
-	if c.packs.lost == nil || !s.HasPacks() {
+	if !c.packs.lost.declared() || !s.HasPacks() {
 		return false
 	}
 	o := trimOptions{Trim: t, refs: keepRefs}

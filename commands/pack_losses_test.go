@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/streams"
@@ -21,6 +22,8 @@ var lossShapes = []string{
 	"XQ.SET a GROUP %g FILTER k x", "XQ.SET a GROUP %g ACKWAIT 100 DEADLETTER 1 {a}dead FILTER k y", "XQ.SET a MAXLEN 30", "XQ.SET a MAXAGE 900",
 	"XRANGE a %i + COUNT 3", "XREVRANGE a %i - COUNT 3", "XINFO STREAM a FULL", "XINFO GROUPS a", "XPENDING a %g - + 5", "DUMP a",
 	"XTRIM a ACKED MINID %i", "XGROUP DESTROY a %g", "COPY a b REPLACE",
+	"XQ.SET a GROUP %g ACKWAIT 100 DEADLETTER 2 {a}dead ORDERBY k BATCH 3", "XQ.SET a GROUP %g ACKWAIT 100 EXCLUSIVE", "XQ.SET a GROUP %g ACKWAIT 100 FAIRBY k",
+	"XQ.SET a GROUP %g ACKWAIT 100 DEADLETTER 2 {a}dead EXPIRE 1000", "XGROUP SETID a g 35", "XACKDEL a g IDS 2 %i %i", "XCLAIM a g d 1 %i %i",
 }
 
 // Of two replicas, one lacks the declared packs, and the other builds no replies. Neither may halt.
@@ -28,15 +31,15 @@ func TestDeclaredLossesFailCommandsOnAllReplicas(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	seed := newSeed(t)
 	for round := range uint64(*randomCommands / 200) {
-		if err := runWithLoss(seed<<16+round, round%2 == 1); err != nil {
+		if err := runWithLoss(seed<<16+round, round%2 == 1, feature.LostJobs-uint32(round%6/4)); err != nil {
 			t.Errorf("round %d: %v", round, err)
 		}
 	}
 }
 
-func runWithLoss(seed uint64, ids bool) error {
+func runWithLoss(seed uint64, ids bool, level uint32) error {
 	rng := rand.New(rand.NewPCG(seed, 13))
-	damaged, intact := newApplier().packing(seed, 2), newApplier().packing(seed, 2)
+	damaged, intact := applierAt(level).packing(seed, 2), applierAt(level).packing(seed, 2)
 	intact.discardReplies = true
 	both := []*applier{damaged, intact}
 	for _, a := range both {
@@ -99,28 +102,39 @@ func (a *applier) applyWithLoss(r commands.Request, loss commands.Loss) (err err
 	return nil
 }
 
+var everyPackLost = commands.Loss{Last: streams.PackNumber{Index: math.MaxUint64}, To: math.MaxInt64, IDs: true}
+
+// withPendingBlocks gives the stream a 40 entries in small blocks, which are all pending in the group g.
+func withPendingBlocks(a *applier) *applier {
+	a = a.packing(1, 2)
+	a.packer.Shared = true
+	for i := range 40 {
+		a.do("XADD", "a", fmt.Sprint(i+1), "k", "v")
+	}
+	a.do("XGROUP", "CREATE", "a", "g", "0")
+	a.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "a", ">")
+	a.internal("repack 20 0 a 0-0 40-1")
+	a.attachPacks()
+	return a
+}
+
+// Below level 7, every command that names a lost ID fails. From then on, only deletions do.
 func TestLossFailsShortIDsButNotCounts(t *testing.T) {
-	for _, shape := range []string{
-		"XDEL a %d", "XDELEX a IDS 1 %d", "XACKDEL a g IDS 1 %d", "XCLAIM a g d 1 %d RETRYCOUNT 2",
-		"XNACK a g FAIL IDS 1 %d RETRYCOUNT 2", "XQ.NACK a g c FAIL IDS 1 %d DELAY 2", "XQ.ABORT a %d",
-	} {
-		a := newApplier().packing(1, 2)
-		a.packer.Shared = true
-		for i := range 40 {
-			a.do("XADD", "a", fmt.Sprint(i+1), "k", "v")
-		}
-		a.do("XGROUP", "CREATE", "a", "g", "0")
-		a.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "a", ">")
-		a.internal("repack 20 0 a 0-0 40-1")
-		a.attachPacks()
-		loss := commands.Loss{Last: streams.PackNumber{Index: math.MaxUint64}, To: math.MaxInt64, IDs: true}
-		a.machine.Begin(a.index+1, a.now)
-		must.OK(t, a.machine.ApplyInternal(commands.Request{Args: commands.DeclareLosses([]commands.Loss{loss})}, 0))
-		for id, lost := range map[int]bool{3: true, 99: false} {
-			line := fmt.Sprintf(shape, id)
-			reply, _ := a.machine.Apply(a.request(strings.Fields(line)...), 1, nil)
-			if bytes.Contains(reply, []byte("cannot read cold entries")) != lost {
-				t.Errorf("%s: %q", line, reply)
+	for _, level := range []uint32{feature.LostJobs - 1, feature.LostJobs} {
+		for _, shape := range []string{
+			"XDEL a %d", "XDELEX a IDS 1 %d", "XACKDEL a g IDS 1 %d", "XCLAIM a g d 1 %d RETRYCOUNT 2",
+			"XNACK a g FAIL IDS 1 %d RETRYCOUNT 2", "XQ.NACK a g c FAIL IDS 1 %d DELAY 2", "XQ.ABORT a %d",
+		} {
+			a := withPendingBlocks(applierAt(level))
+			a.machine.Begin(a.index+1, a.now)
+			must.OK(t, a.machine.ApplyInternal(commands.Request{Args: commands.DeclareLosses([]commands.Loss{everyPackLost})}, 0))
+			fails := level < feature.LostJobs || strings.HasPrefix(shape, "XDEL")
+			for id, lost := range map[int]bool{3: fails, 99: false} {
+				line := fmt.Sprintf(shape, id)
+				reply, _ := a.machine.Apply(a.request(strings.Fields(line)...), 1, nil)
+				if bytes.Contains(reply, []byte("cannot read cold entries")) != lost {
+					t.Errorf("level %d, %s: %q", level, line, reply)
+				}
 			}
 		}
 	}

@@ -27,6 +27,17 @@ const (
 // PackedStreams returns a stream for reading, or nil unless it has entries on disk.
 type PackedStreams func(db int, name []byte) *keyspace.StreamValue
 
+// Preloader loads the cold entries of commands that are about to be logged.
+type Preloader struct {
+	Streams PackedStreams
+	Lost    *Losses // what their log entry will declare; may be nil
+	Level   uint32  // the feature level of that entry
+}
+
+func (p Preloader) prefetcher(r Request, now int64) *Prefetcher {
+	return &Prefetcher{streams: p.Streams, lost: p.Lost.from(p.Level), db: r.DBIndex, now: now, values: maxValues}
+}
+
 // Prefetches reports whether a write command may need entries that are on disk.
 func (c *Command) Prefetches(args [][]byte) bool {
 	return c.Prefetch != nil && (c.Name != "xadd" || len(args[2]) >= len("idmp") && args[2][0] > '9') // only options can trim
@@ -35,10 +46,11 @@ func (c *Command) Prefetches(args [][]byte) bool {
 // Prefetcher tracks one pass over the on-disk stream entries that a command will need.
 type Prefetcher struct {
 	streams PackedStreams
+	lost    *Losses                                // those that the command works around; may be nil
 	pin     func(*streams.Pack, streams.Half) bool // nil in a pass without waits
 	missing func() error                           // loads the pack at which a pass without waits has stopped
 	checks  *Call                                  // the call that is being applied, in a pass for checkLosses
-	values  valueLimit                             // PackedStreams assumes the newest level; 0 for checkLosses, which must not stop early
+	values  valueLimit                             // Preloader assumes the newest level; 0 for checkLosses, which must not stop early
 	db      int
 	now     int64
 	entries int   // entries read so far
@@ -49,15 +61,19 @@ type Prefetcher struct {
 }
 
 // NeedsLoad reports whether a write command would have to wait for disk I/O when it is applied. It does not block.
-func (p PackedStreams) NeedsLoad(r Request, now int64) (lacks bool) {
+func (p Preloader) NeedsLoad(r Request, now int64) (lacks bool) {
 	defer recoverWouldBlock(&lacks)
-	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, values: maxValues, probes: true}).run(r) != nil
+	pr := p.prefetcher(r, now)
+	pr.probes = true
+	return pr.run(r) != nil
 }
 
 // Load loads from disk the stream entries that a write command needs. If it fails, the command must not be appended to the log.
 // It calls pin for each loaded pack or block, which reports whether that will stay in memory.
-func (p PackedStreams) Load(r Request, now int64, pin func(*streams.Pack, streams.Half) bool) error {
-	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, values: maxValues, pin: pin}).run(r)
+func (p Preloader) Load(r Request, now int64, pin func(*streams.Pack, streams.Half) bool) error {
+	pr := p.prefetcher(r, now)
+	pr.pin = pin
+	return pr.run(r)
 }
 
 func (pr *Prefetcher) run(r Request) (err error) {
@@ -112,6 +128,17 @@ func (pr *Prefetcher) tryLoad(p *streams.Pack, half streams.Half) bool {
 // Tolerates implements streams.Watcher.
 func (pr *Prefetcher) Tolerates(*streams.PackError) bool { return false }
 
+// HasLosses implements streams.LossWatcher.
+func (pr *Prefetcher) HasLosses() bool { return pr.lost != nil }
+
+// Lost implements streams.LossWatcher.
+func (pr *Prefetcher) Lost(p *streams.Pack, half streams.Half) bool { return pr.lost.covers(p, half) }
+
+// isLost is streams.Stream.Lost as the command will see it.
+func (pr *Prefetcher) isLost(s *keyspace.StreamValue, id streams.ID, half streams.Half) bool {
+	return pr.lost != nil && pr.watched(s).Lost(id, half)
+}
+
 // more counts an entry, and reports whether the prefetch is still within its limits.
 func (pr *Prefetcher) more() bool {
 	if pr.checks != nil {
@@ -140,6 +167,13 @@ func (pr *Prefetcher) one(s *keyspace.StreamValue, id streams.ID, half streams.H
 		(&entryFinder{s: pr.watched(s)}).find(id)
 	default:
 		pr.watched(s).Range(id, id)
+	}
+}
+
+// job is like one, for a command that works around a lost entry.
+func (pr *Prefetcher) job(s *keyspace.StreamValue, id streams.ID, half streams.Half) {
+	if !pr.isLost(s, id, half) {
+		pr.one(s, id, half)
 	}
 }
 
@@ -186,19 +220,31 @@ func (pr *Prefetcher) pending(s *keyspace.StreamValue, limit int64) func(groups.
 		if find == nil {
 			find = &entryFinder{s: pr.watched(s)}
 		}
-		find.find(p.ID)
+		if !find.s.Lost(p.ID, streams.PackEntries) {
+			find.find(p.ID)
+		}
 		return true
 	}
 }
 
 // named prefetches the entries with the given IDs. s may be nil.
 func (pr *Prefetcher) named(s *keyspace.StreamValue, ids [][]byte, half streams.Half) {
+	eachID(s, ids, func(id streams.ID) { pr.one(s, id, half) })
+}
+
+// jobs is like named, for a command that works around lost entries.
+func (pr *Prefetcher) jobs(s *keyspace.StreamValue, ids [][]byte, half streams.Half) {
+	eachID(s, ids, func(id streams.ID) { pr.job(s, id, half) })
+}
+
+// eachID calls fn for the valid IDs, unless s is nil.
+func eachID(s *keyspace.StreamValue, ids [][]byte, fn func(streams.ID)) {
 	if s == nil {
 		return
 	}
 	for _, arg := range ids {
 		if id, ok := streams.ParseID(arg, 0); ok {
-			pr.one(s, id, half)
+			fn(id)
 		}
 	}
 }
@@ -218,7 +264,7 @@ func prefetchXDelEx(t *Prefetcher, args [][]byte) {
 
 func prefetchXAckDel(t *Prefetcher, args [][]byte) {
 	o, _ := parseDelete(args[3:])
-	t.named(t.stream(args[1]), o.ids, streams.PackIDs)
+	t.jobs(t.stream(args[1]), o.ids, streams.PackIDs)
 }
 
 func prefetchXClaim(t *Prefetcher, args [][]byte) {
@@ -227,24 +273,28 @@ func prefetchXClaim(t *Prefetcher, args [][]byte) {
 	if o.justID && !o.force && t.checks == nil {
 		half = streams.PackIDs
 	}
-	t.named(t.stream(args[1]), o.ids, half)
+	t.jobs(t.stream(args[1]), o.ids, half)
 }
 
 func prefetchXNack(t *Prefetcher, args [][]byte) {
 	o, _ := parseNack(args)
-	t.named(t.stream(args[1]), o.ids, streams.PackEntries)
+	if o.force { // it looks up the entries that are not pending
+		t.named(t.stream(args[1]), o.ids, streams.PackEntries)
+	} else {
+		t.jobs(t.stream(args[1]), o.ids, streams.PackEntries)
+	}
 }
 
 func prefetchXQNack(t *Prefetcher, args [][]byte) {
 	o, _ := parseXQNack(args)
-	t.named(t.stream(args[1]), o.ids, streams.PackEntries)
+	t.jobs(t.stream(args[1]), o.ids, streams.PackEntries)
 }
 
 // prefetchAcked implements Command.Prefetch for XACK, which reads entries only if the stream's retention policy removes acknowledged
 // entries.
 func prefetchAcked(t *Prefetcher, args [][]byte) {
 	if s := t.stream(args[1]); s != nil && s.Retention() != nil && s.Retention().Acked {
-		t.named(s, args[3:], streams.PackIDs)
+		t.jobs(s, args[3:], streams.PackIDs)
 	}
 }
 
@@ -273,7 +323,7 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 	case err != nil || !more:
 	case history && known:
 		if first, ok := exhaustedFirst(g, consumer, after); ok && (t.checks == nil || t.checks.Level >= feature.OrderedRereads) {
-			t.one(s, first.ID, streams.PackEntries)
+			t.job(s, first.ID, streams.PackEntries)
 		}
 		g.AscendOwner(consumer, from, t.pending(s, o.limit))
 	case !history && g.Rules() != nil:
@@ -318,9 +368,9 @@ func prefetchDue(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, limit 
 		case limit == 0 && !beyondLimit:
 			return false
 		case g.Policy().UsedUp(p.Count):
-			t.one(s, p.ID, streams.PackEntries)
+			t.job(s, p.ID, streams.PackEntries)
 		case limit != 0:
-			t.one(s, p.ID, streams.PackEntries)
+			t.job(s, p.ID, streams.PackEntries)
 			limit--
 		}
 		return t.more()
@@ -346,6 +396,9 @@ func prefetchXAutoClaim(t *Prefetcher, args [][]byte) {
 			return false
 		}
 		scans--
+		if ids.s.Lost(p.ID, streams.PackEntries) {
+			return true
+		}
 		if !o.justID && o.limit > 0 && may.claim(p) {
 			entries.find(p.ID)
 			o.limit--

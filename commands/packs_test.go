@@ -159,7 +159,7 @@ func TestTouchedPacksAreAllThatACommandLoads(t *testing.T) {
 		a.discardReplies = true // so only the IDs are loaded
 		a.do("XREADGROUP", "GROUP", "g", "c", "COUNT", "10", "STREAMS", "s", ">")
 		a.discardReplies = false
-		r, copies := a.request(strings.Fields(line)...), commands.PackedStreams(a.machine.State().PackedStream)
+		r, copies := a.request(strings.Fields(line)...), commands.Preloader{Streams: a.machine.State().PackedStream}
 		loads := a.packer.Loads
 		if lacks := copies.NeedsLoad(r, a.now); lacks == strings.HasPrefix(line, "XACKDEL") || a.packer.Loads > loads {
 			t.Errorf("%s: lacks %v, and has loaded %d", line, lacks, a.packer.Loads-loads)
@@ -181,7 +181,7 @@ func TestUnreadableEntriesAreAnError(t *testing.T) {
 	for what, reply := range map[string]string{
 		"XRANGE": a.readLikeAPartition(t, a.request("XRANGE", "s", "-", "+")),
 		"DUMP":   a.readLikeAPartition(t, a.request("DUMP", "s")),
-		"load":   fmt.Sprint("-ERR ", commands.PackedStreams(a.machine.State().PackedStream).Load(a.request(read...), a.now, pinAll)),
+		"load":   fmt.Sprint("-ERR ", commands.Preloader{Streams: a.machine.State().PackedStream}.Load(a.request(read...), a.now, pinAll)),
 	} {
 		if !strings.HasPrefix(reply, "-ERR ") || !strings.Contains(reply, "000001.packs is damaged at offset 77") {
 			t.Errorf("%s: %.100q", what, reply)

@@ -89,9 +89,15 @@ func deliverDue(c *Call, r *readReply, o *readOptions, q *queueGroup, consumer g
 		if !ok {
 			return n
 		}
+		if q.s.Lost(e.ID, streams.PackEntries) {
+			recordUnanswered(c, q.Group, e)
+			q.Put(e.Held(e.Count, c.Now+groups.LostDelay))
+			q.skipped++
+			continue
+		}
 		cur := q.find.find(e.ID)
 		switch {
-		case cur == nil:
+		case cur == nil, c.Level >= feature.LostJobs && q.Aborted(e.ID): // see groups.Step.DropsAborted
 			q.Ack(e.ID)
 			q.skipped++
 			continue

@@ -112,13 +112,20 @@ func (m *Machine) warnDeadLetterFailure(k *deadLetterFailure) {
 }
 
 // deadLetterEntry copies a pending entry to the dead-letter stream and removes it from the group's pending entries list (PEL). An
-// entry that is no longer in the stream is only removed from the PEL.
+// entry that is no longer in the stream is only removed from the PEL, and an unreadable one waits.
 func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	q.skipped++
 	q.Rules().AbandonBatch(p)
 	q.isReleased = true // the entry may have held back others
+	if q.s.Lost(p.ID, streams.PackEntries) {
+		if !p.Waits() {
+			holdDelivery(c, q, p, r.count, groups.LostDelay)
+		}
+		return entryWaits
+	}
 	cur := q.find.find(p.ID)
 	if cur == nil {
+		c.gaps().skipsDeadLetter(c, q)
 		q.Ack(p.ID)
 		return entryDead
 	}

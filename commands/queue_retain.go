@@ -164,7 +164,7 @@ func dropAcked(c *Call, name []byte, s *keyspace.StreamValue, ids []streams.ID) 
 	for _, id := range ids {
 		over := r.MaxLen >= 0 && s.Len() > uint64(r.MaxLen) || r.MaxBytes >= 0 && s.EntryBytes() > r.MaxBytes ||
 			r.MaxAge >= 0 && id.Ms < uint64(max(0, c.Now-r.MaxAge))
-		if over && !refs.referenced(id) {
+		if over && !refs.referenced(id) && !s.Lost(id, streams.PackIDs) {
 			s.Drop(id)
 			recordTrimmed(c, s, id)
 		}

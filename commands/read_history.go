@@ -14,7 +14,7 @@ import (
 const historyBatch = 64
 
 // readHistory appends the consumer's own pending entries after an ID. An entry that is still in the stream counts as redelivered. For
-// a deleted entry the reply contains only the ID, and its delivery count and time are unchanged.
+// a deleted entry the reply contains only the ID, and its delivery count and time are unchanged. A lost one is omitted.
 func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.ConsumerID, limit int64) {
 	h := openHeader(&c.Out, limit)
 	n, sent := int64(0), streams.MinID
@@ -25,7 +25,9 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 	note := topic.ParseNote(c.Note)
 	full, last := false, cmp.Or(note.Last, streams.MaxID)
 	unstarted := note.Follows && sharesFailures(c, p.s, p.g)
-	if first, ok := exhaustedFirst(p.g, consumer, p.after); ok && c.Level >= feature.OrderedRereads && !unstarted && q.find.find(first.ID) != nil {
+	lost := func(id streams.ID) bool { return p.s.Lost(id, streams.PackEntries) }
+	first, exhausted := exhaustedFirst(p.g, consumer, p.after)
+	if exhausted && c.Level >= feature.OrderedRereads && !unstarted && !lost(first.ID) && q.find.find(first.ID) != nil {
 		deadLetterReread(c, q, first) // this releases the other entries, including those with lower IDs
 	}
 	for more && !full && n != limit {
@@ -43,6 +45,9 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 		for _, e := range batch {
 			if q.skipped > 0 && !q.owns(consumer, e.ID) {
 				continue // it was released with the BATCH of a dead letter
+			}
+			if lost(e.ID) {
+				continue
 			}
 			count := int64(incrementCount)
 			if follows(e.ID) || unstarted {

@@ -117,13 +117,16 @@ func findClaims(c *Call, o *readOptions, p *groupPosition, b *readBudget) (claim
 	return claims
 }
 
-// eachClaim calls fn, in claim order, for the pending entries that have been idle for at least minIdle and are still in the stream. It
-// stops when fn returns false.
+// eachClaim calls fn, in claim order, for the pending entries that have been idle for at least minIdle and are still in the stream and
+// readable. It stops when fn returns false.
 func eachClaim(s *keyspace.StreamValue, g *groups.Group, minIdle, now int64, fn func(groups.Pending) bool) {
 	find := entryFinder{s: s.Stream}
-	has := func(id streams.ID) bool { return find.find(id) != nil }
+	has := func(id streams.ID) bool { return s.Lost(id, streams.PackEntries) || find.find(id) != nil }
 	g.AscendClaimsAt(now, has, func(e groups.Pending) bool {
-		return now-e.Time >= minIdle && fn(e) // all later entries have been idle for less time
+		if now-e.Time < minIdle {
+			return false // all later entries have been idle for less time
+		}
+		return s.Lost(e.ID, streams.PackEntries) || fn(e)
 	})
 }
 

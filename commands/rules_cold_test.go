@@ -33,7 +33,7 @@ func TestScatteredJobLoadsOneBlock(t *testing.T) {
 	for _, rule := range []string{"ORDERBY k", "FAIRBY k"} {
 		m := coldQueue(t, rule, 50)
 		m.packer.PageCached = true
-		if commands.PackedStreams(m.machine.State().PackedStream).NeedsLoad(m.request(strings.Fields(readTenJobs)...), m.now) {
+		if (commands.Preloader{Streams: m.machine.State().PackedStream}).NeedsLoad(m.request(strings.Fields(readTenJobs)...), m.now) {
 			t.Errorf("%s: blocks in the page cache need a second pass", rule)
 		}
 		m.expect(t, readTenJobs+" => 501-0")

@@ -20,6 +20,9 @@ const maxFinderSteps = 8
 // find returns a cursor at the entry with that ID, or nil. The cursor is valid until the
 // next call.
 func (f *entryFinder) find(id streams.ID) *streams.Cursor {
+	if f.s.HasLosses() {
+		return f.findAlone(id)
+	}
 	if !f.started || id.Less(f.low) || f.isFarBefore(id) {
 		f.seek(id)
 	}
@@ -37,16 +40,28 @@ func (f *entryFinder) find(id streams.ID) *streams.Cursor {
 	return &f.cur
 }
 
+// findAlone is like find, but reads no block other than that of the ID, as its neighbors may be lost.
+func (f *entryFinder) findAlone(id streams.ID) *streams.Cursor {
+	f.cur, f.started = f.cursor(id, id), false
+	if !f.cur.Next() {
+		return nil
+	}
+	return &f.cur
+}
+
 // isFarBefore reports whether steps are unlikely to reach id.
 func (f *entryFinder) isFarBefore(id streams.ID) bool {
 	return !f.ended && id.Seq > maxFinderSteps && (id.Ms > f.low.Ms || id.Seq-f.low.Seq > maxFinderSteps) && f.cur.PackedSize() == 0
 }
 
-func (f *entryFinder) seek(id streams.ID) {
+func (f *entryFinder) cursor(from, to streams.ID) streams.Cursor {
 	if f.onlyIDs {
-		f.cur = f.s.RangeIDs(id, streams.MaxID)
-	} else {
-		f.cur = f.s.Range(id, streams.MaxID)
+		return f.s.RangeIDs(from, to)
 	}
+	return f.s.Range(from, to)
+}
+
+func (f *entryFinder) seek(id streams.ID) {
+	f.cur = f.cursor(id, streams.MaxID)
 	f.started, f.ended, f.low = true, !f.cur.Next(), id
 }

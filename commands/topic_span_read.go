@@ -54,7 +54,7 @@ func runSpanRead(c *Call) error {
 	if !r.unfinished {
 		r.selectShards()
 	}
-	if c.Applying && r.deliver() {
+	if c.Applying && !c.gaps().stopsSpan(&r) && r.deliver() {
 		return nil
 	}
 	if blockOrReplyNull(c, r.o, r.unfinished) {

@@ -24,7 +24,7 @@ const logged = `
 acl|deluser acl|load acl|save acl|setuser bgrewriteaof bgsave client|kill client|pause client|unpause cluster|addslots cluster|addslotsrange
 cluster|bumpepoch cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslots cluster|forget cluster|meet cluster|replicate
 cluster|reset cluster|saveconfig cluster|set-config-epoch cluster|setslot config|resetstat config|rewrite config|set debug failover flushall flushdb
-latency|reset millrace|add millrace|cancel millrace|compact millrace|database millrace|demote millrace|keep millrace|mark millrace|merge millrace|move millrace|place millrace|promote
+latency|reset millrace|add millrace|cancel millrace|compact millrace|database millrace|demote millrace|keep millrace|lost millrace|mark millrace|merge millrace|move millrace|place millrace|promote
 millrace|remove millrace|restart millrace|settings millrace|snapshot millrace|split millrace|syncclock millrace|transfer millrace|upgrade monitor replicaof save shutdown slaveof slowlog|reset swapdb sync`
 
 func TestBlindCommandsAreKnown(t *testing.T) {

@@ -53,9 +53,9 @@ func runXAckDel(c *Call) error {
 }
 
 // deleteAcked deletes an acknowledged entry if the policy allows it. An entry that was already missing from the stream counts as
-// deleted.
+// deleted, and one whose ID is unreadable as referenced.
 func deleteAcked(c *Call, s *keyspace.StreamValue, refs *streamRefs, policy refPolicy, id streams.ID) int64 {
-	if deleteEntry(c, s, refs, policy, id) == entryReferenced {
+	if s.Lost(id, streams.PackIDs) || deleteEntry(c, s, refs, policy, id) == entryReferenced {
 		return entryReferenced
 	}
 	return entryDeleted

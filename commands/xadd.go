@@ -178,7 +178,7 @@ func runXAdd(c *Call, o addOptions) error {
 			return nil
 		}
 	}
-	if err := checkCapacity(s); err != nil {
+	if err := checkCapacity(s); err != nil && !c.gaps().overfills(c, c.Args[1]) {
 		return err
 	}
 	id, err := o.id.next(s, c.Now)
@@ -188,7 +188,7 @@ func runXAdd(c *Call, o addOptions) error {
 	if tooLarge(fields) {
 		return errTooLarge
 	}
-	if o.noEvict && s != nil && !(&redriveSpace{s: s}).reserve(fields) {
+	if o.noEvict && s != nil && !(&redriveSpace{s: s}).reserve(fields) && !c.gaps().overfills(c, c.Args[1]) {
 		return errRedriveFull
 	}
 	s = addEntry(c, c.Args[1], k, s, id, fields, &o.trimOptions)

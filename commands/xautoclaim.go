@@ -108,7 +108,7 @@ func (o *autoClaimOptions) walk(c *Call, s *keyspace.StreamValue, g *groups.Grou
 			return false
 		}
 		budget--
-		if mayStillRun(c, g, p.ID) {
+		if mayStillRun(c, g, p.ID) || s.Lost(p.ID, streams.PackEntries) {
 			return true
 		}
 		cur := find.find(p.ID)
@@ -138,7 +138,9 @@ func (o *autoClaimOptions) walk(c *Call, s *keyspace.StreamValue, g *groups.Grou
 			w.cursor = p.ID
 			break
 		}
-		w.found, w.gone = append(w.found, p), append(w.gone, find.find(p.ID) == nil)
+		if !s.Lost(p.ID, streams.PackEntries) {
+			w.found, w.gone = append(w.found, p), append(w.gone, find.find(p.ID) == nil)
+		}
 	}
 	return w
 }

@@ -164,6 +164,9 @@ func claimEntries(c *Call, s *keyspace.StreamValue, g *groups.Group, o *claimOpt
 	q.find.onlyIDs = o.justID
 	for _, b := range o.ids {
 		id, _ := streams.ParseID(b, 0)
+		if s.Lost(id, streams.PackEntries) {
+			continue
+		}
 		cur := q.find.find(id)
 		if cur == nil {
 			// The entry is no longer in the stream, so no consumer can process it.

@@ -23,7 +23,7 @@ var xqAbort = Parsed(Command{
 	Keys:     OneKey(1, "RW", "delete"),
 	implies:  "xdel",
 	Class:    Log,
-	Prefetch: func(t *Prefetcher, args [][]byte) { t.named(t.stream(args[1]), args[2:], streams.PackEntries) },
+	Prefetch: prefetchXQAbort,
 }, parseXQAbort, runXQAbort, quietXQAbort)
 
 func parseXQAbort(args [][]byte) ([]streams.ID, error) {
@@ -32,6 +32,26 @@ func parseXQAbort(args [][]byte) ([]streams.ID, error) {
 		ids[i], _ = streams.ParseID(a, 0)
 	}
 	return ids, checkIDs(args[2:])
+}
+
+func prefetchXQAbort(t *Prefetcher, args [][]byte) {
+	s := t.stream(args[1])
+	eachID(s, args[2:], func(id streams.ID) {
+		if !t.isLost(s, id, streams.PackEntries) || !abortsUnread(s, id, t.isLost(s, id, streams.PackIDs)) {
+			t.one(s, id, streams.PackEntries)
+		}
+	})
+}
+
+// abortsUnread reports whether a job can be canceled without its fields. Without the IDs of its block
+// it cannot be deleted either, so no group must be left to deliver it.
+func abortsUnread(s *keyspace.StreamValue, id streams.ID, idsLost bool) bool {
+	ok := true
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		ok = g.Reached(id) || !idsLost && g.Policy().Filter == ""
+		return ok
+	})
+	return ok
 }
 
 func runXQAbort(c *Call, ids []streams.ID) error {
@@ -47,7 +67,7 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 			s.GroupForWrite([]byte(name)).Abort(id, c.Now)
 		}
 		if len(queues) > 0 {
-			deleted = deleteFromStream(s, id) || deleted
+			deleted = !s.Lost(id, streams.PackIDs) && deleteFromStream(s, id) || deleted
 			c.SignalKey(k, c.Args[1]) // the job may have held back others
 		}
 		c.Out = wire.AppendInt(c.Out, int64(min(len(queues), 1)))

@@ -212,7 +212,7 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 		old = s.Scheduled().Get(o.Name)
 	}
 	if old == nil {
-		if err := checkCapacity(s); err != nil {
+		if err := checkCapacity(s); err != nil && !c.gaps().overfills(c, c.Args[1]) {
 			return err // replacing a scheduled entry needs no additional capacity, but a new one does
 		}
 	}

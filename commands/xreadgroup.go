@@ -82,6 +82,9 @@ func runXReadGroup(c *Call, o readOptions) error {
 		}
 		list = append(list, p)
 	}
+	if gaps := c.gaps(); gaps != nil {
+		gaps.stopReads(c, &o, list)
+	}
 	r := readGroups(c, &o, list)
 	if !r.close(c) && blockOrReplyNull(c, &o, r.unfinished) {
 		waitForPending(c, &o, list, engineOf)
@@ -160,7 +163,7 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) readReply {
 		case p.history:
 			r.stream(c, p.key)
 			readHistory(c, &r, p, seeConsumer(c, p.g, p.key, o.group, o.consumer), o.limit)
-		case c.Applying:
+		case c.Applying && !c.gaps().isStopped(c, p):
 			r = engineOf(*p).deliver(c, *o, *p, r)
 		default:
 			seeConsumer(c, p.g, p.key, o.group, o.consumer)

@@ -56,7 +56,7 @@ func (g *Group) Job(s *streams.Stream, id streams.ID, now, began int64) Job {
 	p, pending := g.Get(id)
 	switch {
 	case pending && !g.Aborted(id):
-		if j := g.pendingJob(p, now, began); j.State == JobRunning || s.Has(id) {
+		if j := g.pendingJob(p, now, began); j.State == JobRunning || s.Lost(id, streams.PackIDs) || s.Has(id) {
 			return j
 		}
 	case !pending && !g.passed(id) && g.accepts(s, id):
@@ -67,6 +67,12 @@ func (g *Group) Job(s *streams.Stream, id streams.ID, now, began int64) Job {
 
 // passed reports whether the group will not deliver an ID as a new entry.
 func (g *Group) passed(id streams.ID) bool { return !g.LastID().Less(id) || g.rules.Done(id) }
+
+// Reached reports whether an ID is pending, or will not be delivered as a new entry.
+func (g *Group) Reached(id streams.ID) bool {
+	_, pending := g.Get(id)
+	return pending || g.passed(id)
+}
 
 // accepts reports whether an entry exists and passes the filter.
 func (g *Group) accepts(s *streams.Stream, id streams.ID) bool {

@@ -39,6 +39,8 @@ type Step struct {
 	KeepExpired bool  // Maintain leaves expired and parked entries alone
 	Parks       bool  // a read parks the entries that ShouldPark reports
 	Records     bool  // a timeout becomes the error of its job
+	// DropsAborted is for canceled jobs that are still in the stream, because they were unreadable.
+	DropsAborted bool
 	// MaxValues is the number of deliverable values at which ORDERBY stops looking ahead, or 0 for no limit.
 	MaxValues int
 
@@ -223,12 +225,18 @@ func (st *Step) deliverNext(to Reader) bool {
 		if !ok {
 			return false
 		}
+		if c.source != inStream && st.Stream.Lost(c.ID, streams.PackEntries) {
+			if !st.postponeLost(c) {
+				return false
+			}
+			continue
+		}
 		at := &st.cursor
 		if c.source != inStream {
 			at = st.Host.Find(c.ID)
 		}
 		switch {
-		case at == nil:
+		case at == nil, st.DropsAborted && st.g.Aborted(c.ID):
 			st.drop(c)
 		case st.isDead(c.Pending):
 			st.deadLetter(c)
@@ -242,6 +250,26 @@ func (st *Step) deliverNext(to Reader) bool {
 			return false
 		}
 	}
+}
+
+// LostDelay is how long a queue postpones an entry that is due, but unreadable, in ms. It is part of
+// the replicated behavior.
+const LostDelay = 10_000
+
+// postponeLost delays an unreadable entry, unless it is only a candidate for the rest of a batch.
+// A plain group has no delays, so it returns false.
+func (st *Step) postponeLost(c candidate) bool {
+	switch {
+	case !st.g.Policy().Queue():
+		return false
+	case st.batch.left > 0:
+		st.batch.left = 0
+	default:
+		p := st.enter(c)
+		st.noteTimeout(p)
+		st.g.Put(p.Held(p.Count, st.Now+LostDelay))
+	}
+	return true
 }
 
 // next returns the entry that the rules select for a reader.

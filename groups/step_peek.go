@@ -82,7 +82,7 @@ func (st *Step) Prefetch(r *Rules, limit int64) {
 		st.prefetchRows(&st.g.pel.byID, r.reindex.from, math.MaxInt64)
 	}
 	if resort := r.ahead.resort; resort.running {
-		st.prefetchRows(&r.ahead.queued, resort.from, math.MaxInt64)
+		st.prefetchResorted(resort.from)
 	}
 	if st.g.AwaitsDeadLetters() {
 		st.g.ascendParked(func(id streams.ID) bool { return !st.Exhausted() && st.prefetchOne(id) })
@@ -99,6 +99,9 @@ func (st *Step) prefetchOne(id streams.ID) (cold bool) {
 	if st.Stream.LastPacked().Less(id) {
 		return false
 	}
+	if st.g.Policy().Queue() && st.Stream.Lost(id, streams.PackEntries) { // the step postpones it
+		return true
+	}
 	if at := st.Stream.Range(id, id); at.Next() {
 		st.Budget -= at.PackedSize() / bytesFromDisk
 	}
@@ -110,6 +113,25 @@ func (st *Step) prefetchRows(t *table, from streams.ID, expiry int64) {
 	t.ascend(idKey(from), func(r *row) bool {
 		return !st.Exhausted() && st.r.expiry(r.id(0)) <= expiry && st.prefetchOne(r.id(0))
 	})
+}
+
+// prefetchResorted reads what resort examines again. That cannot avoid unreadable entries.
+func (st *Step) prefetchResorted(from streams.ID) {
+	if !st.Stream.HasLosses() {
+		st.prefetchRows(&st.r.ahead.queued, from, math.MaxInt64)
+		return
+	}
+	for more := true; more && !st.Exhausted(); {
+		first, last, _, ok := st.r.ahead.next(from)
+		if !ok {
+			return
+		}
+		st.Budget -= costRow
+		for at := st.Stream.Range(first, last); !st.Exhausted() && at.Next(); {
+			st.Budget -= 1 + at.PackedSize()/bytesFromDisk
+		}
+		from, more = last.Next()
+	}
 }
 
 func (st *Step) prefetchExamined(limit int64) {

@@ -217,12 +217,20 @@ func (st *Step) reindex() {
 		return
 	}
 	s.removed(p) // before Upgrade, it may have been indexed without its value
-	if at := st.Host.Find(p.ID); at != nil && (st.r.upgraded || !st.g.policy.Ordered) {
+	if at := st.findReadable(p.ID); at != nil && (st.r.upgraded || !st.g.policy.Ordered) {
 		_, cost := st.examine(at)
 		st.Budget -= cost
 		value = st.g.policy.ValueOf(st.fields)
 	}
 	s.inserted(p, value, noDelivery)
+}
+
+// findReadable is like Host.Find, but returns nil for an entry that is known to be unreadable.
+func (st *Step) findReadable(id streams.ID) *streams.Cursor {
+	if st.Stream.Lost(id, streams.PackEntries) {
+		return nil
+	}
+	return st.Host.Find(id)
 }
 
 // resort examines the next row of the lookahead again.

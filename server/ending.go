@@ -4,11 +4,13 @@ import (
 	"errors"
 	"syscall"
 
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/backup/standby"
 	"github.com/millrace-io/millrace/server/cluster"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/storage"
 )
 
@@ -40,7 +42,8 @@ func EndingOf(err error) Ending {
 		return Refused
 	case errors.Is(err, syscall.EADDRINUSE):
 		return AddressTaken
-	case offline.IsDamage(err), errors.Is(err, cluster.ErrSettings), errors.Is(err, standby.ErrDamaged):
+	case offline.IsDamage(err), tiered.IsDamage(err) && !errors.Is(err, replication.ErrStartAgain),
+		errors.Is(err, cluster.ErrSettings), errors.Is(err, standby.ErrDamaged):
 		return Damaged
 	case errors.Is(err, ErrDiskStalled):
 		return DiskStalled

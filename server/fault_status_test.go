@@ -373,7 +373,7 @@ func TestCommandsFailIfColdReadsHangOnEveryReplica(t *testing.T) {
 
 // The script is already in the log, so the node restarts to discard it, as if the pack were lost.
 func TestScriptWhoseColdReadHangsDoesNotBlockTheNode(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "waits for ten seconds")
+	suite.Heavy(t, suite.Gate, "waits for a minute")
 	t.Parallel()
 	n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand = config.DebugYes })
 	n.hangColdReads(t)

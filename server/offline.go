@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/certs"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // Result types of Examine, ExamineBackup, Recover and SavedKeys, and option types of Restore and DumpLog.
@@ -59,8 +60,9 @@ func SavedKeys(from io.Reader, pattern string) ([]SavedKey, time.Time, error) {
 // ends first, the new directory does not exist. o is the environment that has the directories; its zero value is the local machine.
 func Recover(ctx context.Context, o Outside, c *config.Config, from []string, to string, logger *slog.Logger) (*Recovery, error) {
 	o = o.withDefaults()
+	fs, _ := vfs.Watch(o.FS) // so that an error that passes loses no entry
 	return offline.Recover(ctx, offline.RecoverOptions{
-		FS: o.FS, Table: o.Table, Logger: logger, Dial: o.Dial, Databases: c.Databases,
+		FS: fs, Table: o.Table, Logger: logger, Dial: o.Dial, Databases: c.Databases,
 		TLS: func() (*tls.Config, error) { return certs.ForCluster(c) },
 	}, from, to)
 }

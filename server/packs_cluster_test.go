@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -311,6 +312,36 @@ func TestDamageOnAllNodesIsAnErrorUntilOneHasThePack(t *testing.T) {
 	for i := range c.nodes {
 		c.dial(i).Must(t, "XRANGE s - + COUNT 1")
 		c.wantAlone(i, 1, 2000)
+	}
+}
+
+func TestDropNeedsEveryNodeToHaveLostTheEntries(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
+	t.Parallel()
+	c := packedTrio(t)
+	c.stop(2)
+	for i := range 2 {
+		damage(t, c.mem, c.files(i)[0], inFirstBlock)
+	}
+	client := c.dial(0)
+	drop := func() string {
+		wantLost(t, client, "XRANGE s - + COUNT 1")
+		return fmt.Sprint(client.Do(t, "MILLRACE LOST DROP "+c.nodes[0].partitions.Packer.Lost().Digest))
+	}
+	if reply := drop(); !strings.Contains(reply, "may have a copy") {
+		t.Errorf("while a node is down: %s", reply)
+	}
+	damage(t, c.mem, c.files(2)[0], inFirstBlock)
+	c.start(2)
+	waittest.Until(t, "the nodes are linked", func() bool { return len(c.nodes[0].membership.Cluster.Links.Reachable()) == 2 })
+	reply := drop()
+	dropped, err := strconv.Atoi(reply)
+	if err != nil || dropped == 0 || dropped > 20 {
+		t.Fatalf("with all nodes: %s", reply)
+	}
+	for i, p := range c.nodes {
+		wantEntries(t, c.dial(i).Must(t, "XRANGE s - +"), dropped+1, 2000)
+		backupOf(t, p)
 	}
 }
 

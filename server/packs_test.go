@@ -302,7 +302,12 @@ func TestScriptThatFailedOnALossFailsInRecovery(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
 	damage(t, mem, firstPacks, inFirstBlock)
-	p := start(t, mem, servertest.ByHand)
+	p := start(t, vfs.WithFaults(mem, func(op vfs.Op) error {
+		if op.Kind == vfs.OpCreate && strings.Contains(op.Path, "snapshots") { // a snapshot would end the need for a replay
+			return syscall.ENOSPC
+		}
+		return nil
+	}), servertest.ByHand)
 	c := dial(t, p)
 	c.Must(t, "EVAL redis.call('set','n',#redis.call('xrange','s','300','1500')) 0")
 	wantLost(t, c, "XRANGE s 1 1")

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/host/supervisor"
@@ -59,11 +60,19 @@ func (n *Node) runComponents(ctx, lifetime context.Context, ready func(addr stri
 		n.archiver.AwaitStart(ctx)
 		n.runConfigured(runCtx, &wg)
 		err = n.serve(ctx, d, ready)
+		n.beforeStop(runCtx)
 	}
 	d.close()
 	stopRun()
 	n.partitions.End()
 	return n.life.cause(context.Background(), errors.Join(err, n.partitions.Stop()))
+}
+
+// beforeStop runs after the last client has gone, unless the node has failed.
+func (n *Node) beforeStop(ctx context.Context) {
+	if !syncx.Closed(n.life.broken) {
+		n.partitions.Snapshotter.BeforeStop(ctx)
+	}
 }
 
 // runForStart starts the components that startup needs, and those that report on the node during log replay.

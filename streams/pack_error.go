@@ -9,6 +9,9 @@ import (
 // Shelve.
 var ErrNoPlace = errors.New("no pack file contains it")
 
+// ErrTransient is wrapped by the error of a Place whose pack may be intact, but cannot be read now.
+var ErrTransient = errors.New("the disk does not respond")
+
 // PackError reports that a pack cannot be read. The methods of Stream and Cursor panic with it, so that no caller can mistake an
 // unreadable pack for an empty one. If the panic interrupts a modification, the stream must not be used afterwards.
 type PackError struct {

@@ -12,8 +12,12 @@ type Watcher interface {
 // Watch sets the watcher of the stream's packs; w may be nil. begin selects what cursors load from a pack (IDs or full entries) until
 // they are asked for names or values. Clones do not inherit the watcher.
 func (s *Stream) Watch(w Watcher, begin Half) {
-	if s.packs != nil {
-		s.packs.watcher, s.packs.begin = w, begin
+	if s.packs == nil {
+		return
+	}
+	s.packs.watcher, s.packs.losses, s.packs.begin = w, nil, begin
+	if losses, ok := w.(LossWatcher); ok && losses.HasLosses() {
+		s.packs.losses = losses
 	}
 }
 

@@ -5,8 +5,9 @@ import "github.com/millrace-io/millrace/internal/state/trees"
 // watchedPacks are the packs of a stream that has at least one.
 type watchedPacks struct {
 	packIndex
-	watcher Watcher // may be nil
-	begin   Half    // what cursors load from a pack (IDs or full entries) until they are asked for names or values
+	watcher Watcher     // may be nil
+	losses  LossWatcher // the watcher, if it knows of lost packs
+	begin   Half        // what cursors load from a pack (IDs or full entries) until they are asked for names or values
 }
 
 func (w *watchedPacks) clone() *watchedPacks {
@@ -53,12 +54,13 @@ func (s *Stream) LastPacked() ID {
 // Held describes the part of a pack that is still live in a stream. For a shared pack, it describes one block.
 type Held struct {
 	*Pack
-	First, Last ID // all live entries lie within these bounds
-	Entries     uint64
-	Bytes       int64 // size of the live entries
-	Occupied    int64 // the part of the pack's size that belongs to the stream
-	Needed      int64 // approximately what would remain of Occupied if the entries were packed again
-	Start       int64 // the position of the block in its pack; copies of a stream share blocks
+	First, Last         ID // all live entries lie within these bounds
+	FirstLive, LastLive ID // likewise; exact, except for LastLive in a pack that is not shared
+	Entries             uint64
+	Bytes               int64 // size of the live entries
+	Occupied            int64 // the part of the pack's size that belongs to the stream
+	Needed              int64 // approximately what would remain of Occupied if the entries were packed again
+	Start               int64 // the position of the block in its pack; copies of a stream share blocks
 }
 
 // EachPack calls fn for each pack or block of the stream, oldest first, until fn returns false.
@@ -87,13 +89,24 @@ func (x *packIndex) appendPacks(to []*Pack) []*Pack {
 }
 
 func (x *packIndex) eachHeld(fn func(Held) bool) {
-	x.ascend(MinID, func(r packRef) bool {
-		h := Held{Pack: r.pack, First: r.first, Last: r.last, Entries: uint64(r.live), Bytes: r.bytes, Occupied: r.size, Needed: r.size, Start: r.offset}
-		if len(r.removed) > 0 {
-			h.Needed = r.bytes
-		}
-		return fn(h)
-	})
+	x.ascend(MinID, func(r packRef) bool { return fn(r.held()) })
+}
+
+func (r *packRef) held() Held {
+	h := Held{
+		Pack: r.pack, First: r.first, Last: r.last, FirstLive: r.firstLive, LastLive: r.lastLive,
+		Entries: uint64(r.live), Bytes: r.bytes, Occupied: r.size, Needed: r.size, Start: r.offset,
+	}
+	if len(r.removed) > 0 {
+		h.Needed = r.bytes
+	}
+	return h
+}
+
+// Target returns the pack or the block that must be loaded to read the entries.
+func (h Held) Target() *Pack {
+	r := packRef{pack: h.Pack, offset: h.Start, size: h.Occupied}
+	return r.target()
 }
 
 func (s *Stream) addPack(r *packRef) {
@@ -138,18 +151,6 @@ func packAt(s *Stream, id ID) (packRef, bool) {
 		return headPack(s)
 	}
 	return r, ok && (c == nil || c.first.Less(r.first))
-}
-
-// DropPack removes the pack that begins at first without reading it, as if its entries had been deleted. It is meant for lost packs.
-func (s *Stream) DropPack(first ID) {
-	r, _ := s.packs.floor(first)
-	s.removePack(&r)
-	s.reopen()
-	s.length -= uint64(r.live)
-	if s.maxDeletedID.Less(r.last) {
-		s.maxDeletedID = r.last
-	}
-	s.findFirst()
 }
 
 // PackedAfter returns bounds on the ID of the entry after id, without reading from disk. ok is false if that entry may not be in a pack.

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,11 +41,7 @@ func newClusterSyncClock() *cobra.Command {
 				effect = "sets the time forward, and deletes the keys and entries whose TTL or MAXAGE ends in the skipped period"
 			}
 		}
-		level, err := strconv.Atoi(c.Client.InfoMap(cmd.Context(), "server").Item("Server", "millrace_level"))
-		if err == nil && level < feature.ClockStep {
-			effect += "; it also raises the feature level, so older versions can no longer open the data directory"
-		}
-		if err := confirmEffect(cmd, *yes, effect); err != nil {
+		if err := confirmEffect(cmd, *yes, effect+levelEffect(c, cmd, feature.ClockStep)); err != nil {
 			return err
 		}
 		return manage(c, cmd, "all partitions now have the system time", "syncclock")

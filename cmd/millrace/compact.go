@@ -27,8 +27,13 @@ func newCompact() *cobra.Command {
 		}
 		return err
 	})
-	wait := cmd.Flags().Lookup("wait")
-	wait.DefValue = "24h"
-	_ = wait.Value.Set(wait.DefValue) // a valid duration
+	setDefaultWait(cmd, "24h")
 	return cmd
+}
+
+// setDefaultWait replaces the default of --wait.
+func setDefaultWait(cmd *cobra.Command, duration string) {
+	wait := cmd.Flags().Lookup("wait")
+	wait.DefValue = duration
+	_ = wait.Value.Set(duration) // a valid duration
 }

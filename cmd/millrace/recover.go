@@ -15,10 +15,12 @@ func newRecover() *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "recover",
-		Short: "Recover a cluster that has permanently lost its quorum",
+		Short: "Recover from the permanent loss of a quorum, or of pack files",
 		Long: "Create a new data directory from the surviving data directories of a cluster that has permanently lost its\n" +
 			"quorum. The new directory contains all data of the old ones, and bootstraps a new cluster: start a node on it,\n" +
 			"then join empty nodes to that node.\n\n" +
+			"Also use it if a node cannot start because its log needs cold entries that are damaged. The command lists the\n" +
+			"entries that are lost, and the consumer groups that may receive entries again.\n\n" +
 			"The old directories are not modified. Pass --dir once for each of them: each partition is recovered from its\n" +
 			"most up-to-date log.",
 		Example: "  millrace recover --dir /var/lib/millrace --to /var/lib/millrace-new\n" +

@@ -1,6 +1,7 @@
 package commandstest
 
 import (
+	"encoding/json"
 	"errors"
 	"time"
 
@@ -112,3 +113,9 @@ func (n *coreNode) SyncClock(bool) ([]stats.ClockStep, error) { return nil, nil 
 
 // Compact implements commands.Operator. The node has no files.
 func (n *coreNode) Compact() error { return nil }
+
+// LostEntries implements commands.Operator.
+func (n *coreNode) LostEntries() ([]byte, error) { return json.Marshal(stats.NewLostList(nil)) }
+
+// DropLost implements commands.Operator.
+func (n *coreNode) DropLost(string) (uint64, error) { return 0, nil }

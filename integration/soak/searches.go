@@ -69,6 +69,7 @@ func searches() ([]search, error) {
 			{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5 -topics"},
 			{pkgDir: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -partitions=3 -topics"},
 		}},
+		{"damaged packs", []test{{pkgDir: "integration/damage", run: "^TestOperatorLosesOnlyTheDamagedEntries$", args: "-seed=% -seeds=20"}}},
 		{"conservation of jobs", []test{{pkgDir: "integration/sim", run: "^TestJobsAreConserved$", args: "-seed=% -job-steps=3000"}}},
 		{"chaos across takeovers", []test{{pkgDir: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3 -topics"}}},
 		{"archive and standby", []test{{pkgDir: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NoSplitBrain|PromoteWaitsForSilence|DemotionWithoutABucket|PausedArchiveHasANamedGap)$", args: "-seed=%"}}},

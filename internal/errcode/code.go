@@ -46,6 +46,7 @@ const (
 // Conditions that have no code of their own.
 const (
 	BulkTooLong       Code = "ERR Protocol error: invalid bulk length*"
+	ColdEntriesLost   Code = "ERR *cannot read cold entries*"
 	CommandTooLarge   Code = "*larger than cluster-max-entry*"
 	CrossSlotInExec   Code = "EXECABORT *CROSSSLOT*"
 	DeniedCommand     Code = "NOPERM *to run*"

@@ -58,6 +58,9 @@ type ColdEntries struct {
 	Files   int64   `json:"bytes"`          // size of the pack files
 	Damaged int     `json:"damaged"`        // packs known to be unreadable, plus corruptions in files that lost no pack
 	Behind  float64 `json:"behind_seconds"` // how long Packs.Unwritten has exceeded what stream-memory allows
+	// Lost has the first ranges that are unreadable and have no copy. LostEntries counts the entries of all.
+	Lost        []LostRange `json:"lost,omitempty"`
+	LostEntries uint64      `json:"lost_entries,omitempty"`
 }
 
 // Backups adds to BackupStatus what the overview does not show.

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/snapshot"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // sectionFormat is the format version of the sections that make up a snapshot.
@@ -195,15 +198,28 @@ var ErrNoBaseSnapshot = errors.New("no intact snapshot covers the entries before
 // no remaining snapshot covers it, or if the log is empty and all snapshots are damaged, as it may be in a restored directory. The
 // logger should identify the partition.
 func Reconcile(g *log.Group, s *Snapshots, logger *slog.Logger) error {
-	list := s.store.List()
-	if damaged := errors.Join(s.store.Damaged()...); damaged != nil {
-		if len(list) == 0 && g.End() == 0 {
-			return fmt.Errorf("%w, and the log of group %s is empty: %w", damaged, g.ID(), ErrNoBaseSnapshot)
-		}
-		logger.Warn("skipping a damaged snapshot", "code", "snapshot-damaged", "err", damaged)
+	list, unusable := s.store.List(), s.store.Damaged()
+	if i := slices.IndexFunc(unusable, vfs.IsTransient); i >= 0 {
+		return unusable[i]
 	}
-	return reconcileLog(g, s, list, logger)
+	damaged := errors.Join(unusable...)
+	var err error
+	if damaged != nil && len(list) == 0 && g.End() == 0 {
+		err = fmt.Errorf("%w, and the log of group %s is empty: %w", damaged, g.ID(), ErrNoBaseSnapshot)
+	} else {
+		if damaged != nil {
+			logger.Warn("skipping a damaged snapshot", "code", "snapshot-damaged", "err", damaged)
+		}
+		err = reconcileLog(g, s, list, logger)
+	}
+	if i := slices.IndexFunc(unusable, isIOError); i >= 0 && errors.Is(err, ErrNoBaseSnapshot) {
+		return fmt.Errorf("%w: check the disk, and start the node again", unusable[i])
+	}
+	return err
 }
+
+// isIOError reports whether a snapshot could not be read, which a later start may manage.
+func isIOError(err error) bool { return errors.As(err, new(syscall.Errno)) }
 
 // ReconcileNewest is like Reconcile, but does not read the older snapshots if the newest is intact. The caller must call VerifyOlder
 // later.
@@ -223,7 +239,7 @@ func (s *Snapshots) VerifyOlder(ctx context.Context) error {
 	if err := s.store.VerifyAll(ctx); err != nil {
 		return err
 	}
-	return errors.Join(s.store.Damaged()...)
+	return errors.Join(slices.DeleteFunc(s.store.Damaged(), vfs.IsTransient)...)
 }
 
 // reconcileLog makes the log continue after the first snapshot in list, which must be verified.

@@ -71,6 +71,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 	pt.Machine.SetGroup(uint32(raftstore.GroupOf(id)))
 	pt.packs = s.o.Disk.Packs.NewReplica(pt, pt.Machine, uint32(pt.group.ID()))
 	pt.Machine.OnWait(s.waitForDisk)
+	pt.Machine.OnPreload(s.o.Disk.Packs.Declared)
 	if s.o.Cluster == nil {
 		pt.Machine.SetStandalone()
 	} else {

@@ -87,10 +87,11 @@ func (s *Snapshotter) Run(ctx context.Context) {
 		// A snapshot received from a leader may have replaced a Raft group's log. Delete the segments that this frees, which matters
 		// if the disk is full.
 		s.logFailure(ctx, s.collect())
+		s.disk.SaveLostPacks()
 		if time.Since(failed) < snapshotAgain {
 			continue
 		}
-		err := s.TakeDue(ctx)
+		err := errors.Join(s.takeForLosses(ctx, s.begin), s.TakeDue(ctx))
 		if err == nil {
 			err = s.reclaimIfIdle()
 		}

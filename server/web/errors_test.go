@@ -40,6 +40,7 @@ var refusals = map[string]struct {
 	"RESOURCE_EXHAUSTED 429 OOM":        {replies: pingReply + "-OOM full\r\n"},
 	"RESOURCE_EXHAUSTED 429 FULL":       {replies: pingReply + "-FULL full\r\n"},
 	"RESOURCE_EXHAUSTED 429 MISCONF":    {replies: pingReply + "-MISCONF full\r\n"},
+	"DATA_LOSS 500 ERR":                 {replies: pingReply + "-ERR cannot read cold entries: checksum mismatch\r\n"},
 	"UNKNOWN 500 UNCERTAIN":             {replies: pingReply + "no reply\r\n"},
 	"UNAVAILABLE 503 CLUSTERDOWN":       {replies: pingReply + "-CLUSTERDOWN no leader\r\n"},
 	"UNAVAILABLE 503 LOADING":           {replies: pingReply + "-LOADING soon\r\n"},

@@ -63,8 +63,11 @@ func TestFlippedBitCostsOneAlignedFrame(t *testing.T) {
 		r := open(t, withFile(t, b)).Find(p.Key)
 		got, err := r.Range(0, p.Size)
 		if errors.As(err, new(*packs.DamageError)) {
-			from, to := r.UnreadableRange()
-			lost[[2]int64{from, to}] = true
+			ranges, err := r.DamagedRanges()
+			if err != nil || len(ranges) != 1 {
+				t.Fatalf("byte %d: the damaged ranges are %v, %v", at, ranges, err)
+			}
+			lost[[2]int64{ranges[0].From, ranges[0].To}] = true
 		} else if !bytes.Equal(got, p.Entries) {
 			t.Fatalf("byte %d: %d wrong bytes, %v", at, len(got), err)
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io/fs"
 
 	"github.com/klauspost/compress/s2"
 )
@@ -47,6 +48,12 @@ type DamageError struct {
 
 func (e *DamageError) Error() string {
 	return fmt.Sprintf("%s is damaged at offset %d: %s", e.Path, e.Offset, e.Reason)
+}
+
+// IsDamage reports whether a read has failed because its bytes are corrupt, unreadable or missing.
+// Any other error says nothing about the pack.
+func IsDamage(err error) bool {
+	return errors.As(err, new(*DamageError)) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrMissing)
 }
 
 // Key identifies a pack and its content.

@@ -13,25 +13,47 @@ func (r *Record) ViewCached(offset, n int64, use func([]byte)) error {
 	return r.readKept(vfs.Cached, func(from *reader, at *location) error { return r.view(from, at, offset, n, use) })
 }
 
-// UnreadableRange returns the smallest range of the entries outside of which View succeeds.
-func (r *Record) UnreadableRange() (from, to int64) {
+// Range is a part of a pack's entries, in bytes. It excludes To.
+type Range struct{ From, To int64 }
+
+// DamagedRanges returns the parts of the entries in which View fails because of damage. It returns an
+// error if it cannot tell.
+func (r *Record) DamagedRanges() (all []Range, err error) {
 	var table *frameTable
-	err := r.read(func(file *reader, at *location) (err error) {
+	err = r.read(func(file *reader, at *location) (err error) {
+		at.frames.Store(nil) // the next process will not have it either
 		table, err = r.frameTable(file, at)
+		if err != nil && at.hasIntactEntries(file) { // they have no frames
+			table, err = new(frameTable), nil
+		}
 		return err
 	})
+	if IsDamage(err) {
+		return []Range{{0, r.size}}, nil
+	}
 	if err != nil {
-		return 0, r.size
+		return nil, err
 	}
-	from, to = r.size, r.size
-	start := int64(0)
+	end := int64(0)
 	for _, f := range table.frames {
-		if r.View(start, 1, func([]byte) {}) != nil {
-			from, to = min(from, start), start+int64(f.size)
+		start := end
+		end += int64(f.size)
+		switch err := r.View(start, 1, func([]byte) {}); {
+		case err == nil:
+		case !IsDamage(err):
+			return nil, err
+		case len(all) > 0 && all[len(all)-1].To == start:
+			all[len(all)-1].To = end
+		default:
+			all = append(all, Range{start, end})
 		}
-		start += int64(f.size)
 	}
-	return from, to
+	return all, nil
+}
+
+func (at *location) hasIntactEntries(from *reader) bool {
+	_, err := from.part(at.entriesAt(), at.entries)
+	return err == nil
 }
 
 func (r *Record) view(from *reader, at *location, offset, n int64, use func([]byte)) error {

@@ -33,7 +33,7 @@ func (r *reader) bytes(offset, n int64) ([]byte, error) {
 	switch got, err := r.from.ReadAt(r.buf, offset); {
 	case got == len(r.buf):
 		return r.buf, nil
-	case vfs.IsShortage(err):
+	case vfs.IsTransient(err):
 		return nil, fmt.Errorf("read packs: %w", err)
 	default:
 		return nil, r.damage(offset+int64(got), fmt.Sprintf("read failed: %v", err))
@@ -88,16 +88,19 @@ func (r *reader) table() (rows []row, end int64, err error) {
 }
 
 // scan rebuilds the table of contents from the packs' headers, stopping at the first invalid one.
-func (r *reader) scan() (rows []row) {
+func (r *reader) scan() (rows []row, err error) {
 	for at := headerBytes; ; {
 		b, err := r.part(at, partBytes+headBytes)
+		if IsDamage(err) {
+			return rows, nil
+		}
 		if err != nil {
-			return rows
+			return nil, err
 		}
 		row := parseHead(b[1:])
 		row.offset = at
 		if row.ids < partBytes || row.entries < partBytes || max(row.ids, row.entries) > r.size {
-			return rows
+			return rows, nil
 		}
 		rows, at = append(rows, row), row.end()
 	}
@@ -111,7 +114,9 @@ func (r *reader) verify(hashes bool, found func(error, *row)) {
 	rows, end, err := r.table()
 	if err != nil {
 		found(err, nil)
-		rows = r.scan()
+		if rows, err = r.scan(); err != nil {
+			found(err, nil)
+		}
 	} else {
 		r.expect(end, make([]byte, max(r.size-trailerBytes-end, 0)), found)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -132,7 +133,11 @@ func (f *file) read(fn func(*reader) error) (err error) {
 	}
 	from := f.removed
 	if from == nil {
-		if from, err = f.fs.OpenFile(f.path, os.O_RDONLY, 0); err != nil {
+		from, err = f.fs.OpenFile(f.path, os.O_RDONLY, 0)
+		if errors.Is(err, syscall.EIO) {
+			return &DamageError{f.path, 0, err.Error()}
+		}
+		if err != nil {
 			return fmt.Errorf("read packs: %w", err)
 		}
 		defer func() { err = errors.Join(err, from.Close()) }()

@@ -5,8 +5,6 @@ import (
 	iofs "io/fs"
 	"path/filepath"
 	"slices"
-
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // A missing or corrupt pack is repaired by writing it again. Its Record then reads from the new file.
@@ -33,7 +31,7 @@ func (s *Store) Unreadable(number uint64) []*Record {
 	}
 	return slices.DeleteFunc(records, func(r *Record) bool {
 		_, err := r.Copy()
-		return err == nil || vfs.IsShortage(err)
+		return !IsDamage(err)
 	})
 }
 

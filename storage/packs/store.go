@@ -109,21 +109,25 @@ func (s *Store) load(number uint64) error {
 		return err
 	}
 	f.size = info.Size()
-	return f.read(func(r *reader) error {
+	var rows []row
+	err = f.read(func(r *reader) (err error) {
 		if b, err := r.bytes(0, headerBytes); err == nil && isNewer(b) {
 			return fmt.Errorf("%s: %w", f.path, ErrNewer)
 		}
-		var rows []row
 		rows, _, f.tableErr = r.table()
-		if vfs.IsShortage(f.tableErr) {
+		if !IsDamage(f.tableErr) {
 			return f.tableErr
 		}
-		if f.tableErr != nil {
-			rows = r.scan()
-		}
-		s.add(f, rows)
-		return nil
+		rows, err = r.scan()
+		return err
 	})
+	if IsDamage(err) { // the file cannot be opened
+		f.tableErr, err = err, nil
+	}
+	if err == nil {
+		s.add(f, rows)
+	}
+	return err
 }
 
 // add registers the packs of a file, and returns their records.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"syscall"
 	"weak"
 
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -123,11 +124,16 @@ func (s *Store) remove(f *file) error {
 	defer f.mu.Unlock()
 	s.open.drop(f)
 	open, err := s.fs.OpenFile(f.path, os.O_RDWR, 0)
-	if err == nil {
+	switch {
+	case err == nil:
 		if err = s.fs.Remove(f.path); err != nil {
 			return errors.Join(err, open.Close())
 		}
-	} else if !errors.Is(err, os.ErrNotExist) {
+	case errors.Is(err, syscall.EIO): // no view can read it
+		if err := s.fs.Remove(f.path); err != nil {
+			return err
+		}
+	case !errors.Is(err, os.ErrNotExist):
 		return err
 	}
 	s.mu.Lock()

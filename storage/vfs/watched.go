@@ -3,6 +3,7 @@ package vfs
 import (
 	"io"
 	"io/fs"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,8 +22,8 @@ type Stalls struct {
 	Read time.Duration
 }
 
-// Watch wraps inner to detect a disk that hangs. Opens and reads wait during a shortage (see
-// IsShortage), which so looks like a slow disk.
+// Watch wraps inner to detect a disk that hangs. Opens and reads are repeated after a transient error
+// (see IsTransient), and until a file has returned EIO for 20 seconds. Both so look like a slow disk.
 func Watch(inner FS) (watched FS, stalls func() Stalls) {
 	w := &watchedFS{inner: inner, open: map[uint64]watchedOp{}}
 	return w, w.stalls
@@ -34,7 +35,9 @@ type watchedOp struct {
 }
 
 type watchedFS struct {
-	inner FS
+	inner    FS
+	ioErrors ioErrors
+	misses   atomic.Int32 // reads that have missed the page cache, minus later reads that have finished
 
 	mu     sync.Mutex           // guards the fields below
 	open   map[uint64]watchedOp // the unfinished operations
@@ -83,11 +86,18 @@ func (w *watchedFS) stalls() (s Stalls) {
 
 func (w *watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	defer w.end(w.begin(0))
-	f, err := retryWhile(IsShortage, func() (File, error) { return w.inner.OpenFile(name, flag, perm) })
+	open := func() (File, error) { return w.inner.OpenFile(name, flag, perm) }
+	var f File
+	var err error
+	if flag&(os.O_CREATE|os.O_TRUNC) == 0 {
+		f, err = retryRead(&w.ioErrors, name, open)
+	} else { // an EIO is that of a write, and final
+		f, err = retryWhile(IsTransient, open)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return &watchedFile{inner: f, fs: w}, nil
+	return &watchedFile{inner: f, fs: w, path: name}, nil
 }
 
 func (w *watchedFS) Rename(oldName, newName string) error {
@@ -112,12 +122,12 @@ func (w *watchedFS) MkdirAll(dir string, perm fs.FileMode) error {
 
 func (w *watchedFS) ReadDir(dir string) ([]string, error) {
 	defer w.end(w.begin(0))
-	return retryWhile(IsShortage, func() ([]string, error) { return w.inner.ReadDir(dir) })
+	return retryRead(&w.ioErrors, dir, func() ([]string, error) { return w.inner.ReadDir(dir) })
 }
 
 func (w *watchedFS) Stat(name string) (fs.FileInfo, error) {
 	defer w.end(w.begin(0))
-	return w.inner.Stat(name)
+	return retryRead(&w.ioErrors, name, func() (fs.FileInfo, error) { return w.inner.Stat(name) })
 }
 
 func (w *watchedFS) SyncDir(dir string) error {
@@ -150,6 +160,7 @@ func (w *watchedFS) sizeBytes(dir string) (int64, error) {
 type watchedFile struct {
 	inner    File
 	fs       *watchedFS
+	path     string       // when it was opened
 	unsynced atomic.Int64 // bytes written since the last sync began
 }
 
@@ -160,19 +171,16 @@ func (f *watchedFile) beginWrite(bytes int) (op uint64) {
 	return f.fs.begin(int64(bytes))
 }
 
-func (f *watchedFile) readCached(b []byte, off int64) bool {
-	_, err := cached{f.inner}.ReadAt(b, off)
-	return err == nil
-}
-
-func (f *watchedFile) ReadAt(b []byte, off int64) (int, error) {
-	defer f.fs.end(f.fs.beginRead(len(b)))
-	return retryWhile(IsShortage, func() (int, error) { return f.inner.ReadAt(b, off) })
-}
+func (f *watchedFile) ReadAt(b []byte, off int64) (int, error) { return f.read(f.inner, b, off) }
 
 func (f *watchedFile) readOnce(b []byte, off int64) (int, error) {
+	return f.read(Once(f.inner), b, off)
+}
+
+func (f *watchedFile) read(from io.ReaderAt, b []byte, off int64) (int, error) {
 	defer f.fs.end(f.fs.beginRead(len(b)))
-	return retryWhile(IsShortage, func() (int, error) { return Once(f.inner).ReadAt(b, off) })
+	defer f.fs.noteRead()
+	return retryRead(&f.fs.ioErrors, f.path, func() (int, error) { return from.ReadAt(b, off) })
 }
 
 func (f *watchedFile) WriteAt(b []byte, off int64) (int, error) {

@@ -98,4 +98,5 @@ const (
 	ColdTrimmed     = 6 // A shard records the last cold entry that it has trimmed, not the ID below the next entry.
 
 	Sequences = 7 // A logged transaction can end before a command that would block, and can depend on the previous one.
+	LostJobs  = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 )

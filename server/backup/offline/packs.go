@@ -6,17 +6,13 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"slices"
 	"strings"
-	"sync"
 
-	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/backup"
-	"github.com/millrace-io/millrace/server/partitions/fsm"
 	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/snapshot"
@@ -55,143 +51,6 @@ func readStates(from io.Reader, use func(*keyspace.State) error, finish func() e
 		return nil, err
 	}
 	return content, finish()
-}
-
-// LostEntries is a range of stream entries that a recovery could not read.
-type LostEntries struct {
-	Database    int
-	Stream      string
-	First, Last streams.ID
-	Entries     uint64
-	Why         string
-	// BeforeReplay is true if the log had to be replayed without these entries.
-	BeforeReplay bool
-}
-
-// maxBlockingPacks limits how often a recovery starts over for a single pack.
-const maxBlockingPacks = 8
-
-// blockingPacks lists the damaged packs on which a replay has halted. Once full, it stands for all packs.
-type blockingPacks []streams.PackNumber
-
-func (b blockingPacks) has(n streams.PackNumber) bool {
-	return len(b) >= maxBlockingPacks || slices.Contains(b, n)
-}
-
-func everyPack(streams.PackNumber) bool { return true }
-
-// salvageMachine is a state machine that copies its packs to a new directory. It drops unreadable blocks
-// only after the replay, so that commands that failed on a declared loss fail again. The exception is
-// blocking packs.
-type salvageMachine struct {
-	fsm.Machine
-	id       replication.PartitionID
-	from     *tiered.Store
-	to       *tiered.Import
-	packing  sync.Locker // guards the field to, which all partitions share
-	blocking blockingPacks
-	lost     []LostEntries
-	err      error // first error from writing packs created during replay
-}
-
-// Restore implements replication.StateMachine.
-func (m *salvageMachine) Restore(r replication.SectionReader) error {
-	if err := m.Machine.Restore(r); err != nil {
-		return err
-	}
-	m.Batches.Reached(uint32(m.id), m.Commands.Ownership().Version)
-	m.packing.Lock()
-	defer m.packing.Unlock()
-	state := m.Commands.State()
-	_ = m.from.Adopt(state.TakePacks()) // packs without a file are detected by salvage
-	var err error
-	m.lost, err = salvage(state, m.to, m.blocking.has)
-	for i := range m.lost {
-		m.lost[i].BeforeReplay = true
-	}
-	return err
-}
-
-// Salvage implements replication.Salvager.
-func (m *salvageMachine) Salvage() error {
-	if m.err != nil {
-		return m.err
-	}
-	m.packing.Lock()
-	defer m.packing.Unlock()
-	m.to.AtLevel(m.Commands.Level())
-	lost, err := salvage(m.Commands.State(), m.to, everyPack)
-	m.lost = append(m.lost, lost...)
-	return err
-}
-
-// salvage copies the selected packs of a state, and drops their unreadable blocks from it.
-func salvage(state *keyspace.State, to *tiered.Import, selected func(streams.PackNumber) bool) (lost []LostEntries, err error) {
-	var previous keyspace.NewPack
-	err = copyPacks(state.View(), to, selected, func(of keyspace.StreamName, h streams.Held, why error) error {
-		s, _ := state.DB(of.DB).GetForWrite([]byte(of.Name), 0).StreamForWrite()
-		defer state.End(0)
-		if unpack(s.Stream, h.First) == nil { // the damage is in another block
-			previous = keyspace.NewPack{}
-			return nil
-		}
-		s.DropPack(h.First)
-		if n := len(lost); n > 0 && previous == (keyspace.NewPack{Pack: h.Pack, Of: of}) { // another block of the same pack
-			lost[n-1].Last = h.Last
-			lost[n-1].Entries += h.Entries
-			return nil
-		}
-		previous = keyspace.NewPack{Pack: h.Pack, Of: of}
-		lost = append(lost, LostEntries{
-			Database: of.DB, Stream: topic.NameOf(of.Name), First: h.First, Last: h.Last, Entries: h.Entries, Why: errors.Unwrap(why).Error(),
-		})
-		return nil
-	})
-	return lost, err
-}
-
-// unpack moves the block that begins at first into memory. After an error, the stream is unchanged.
-func unpack(s *streams.Stream, first streams.ID) (err error) {
-	defer streams.Catch(&err)
-	s.Unpack(first)
-	return nil
-}
-
-// Apply implements replication.StateMachine. It writes new packs to the new directory at once, because the log may be long.
-func (m *salvageMachine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
-	out, wait := m.Machine.Apply(r, ordinal, out)
-	if made := m.Commands.State().TakePacks(); len(made) > 0 && m.err == nil {
-		m.packing.Lock()
-		defer m.packing.Unlock()
-		m.to.AtLevel(m.Commands.Level())
-		m.err = m.to.Keep(made)
-	}
-	return out, wait
-}
-
-// copyPacks copies the selected packs of a view, and calls unreadable for each use of a pack that it can't read.
-func copyPacks(v *keyspace.View, to *tiered.Import, selected func(streams.PackNumber) bool,
-	unreadable func(keyspace.StreamName, streams.Held, error) error,
-) (err error) {
-	var b []byte
-	results := map[*streams.Pack]error{}
-	v.EachPack(func(of keyspace.StreamName, h streams.Held) bool {
-		if !selected(h.Pack.Number()) {
-			return true
-		}
-		why, again := results[h.Pack]
-		if !again {
-			b, why = tiered.AppendPack(b[:0], h.Pack)
-			results[h.Pack] = why
-		}
-		if why != nil {
-			err = unreadable(of, h, why)
-		} else if !again {
-			err = to.Add(b)
-		}
-		return err == nil
-	})
-	return err
 }
 
 // FoundPacks describes the cold entries in the directory.
@@ -243,7 +102,7 @@ func (f *Findings) readPacks(dir string) error {
 		f.Packs.Damage = append(f.Packs.Damage, packErr.Error())
 	}
 	if len(errs) > 0 {
-		err = fmt.Errorf("%w. Restore a backup, or run millrace recover to create a new data directory with all readable entries", errs[0])
+		err = fmt.Errorf("%w. Start the node and follow millrace health; if it does not start, restore a backup, or run millrace recover", errs[0])
 	}
 	return errors.Join(err, tiered.Missing(missing))
 }

@@ -171,8 +171,8 @@ func (r *recoverer) newPartitionReplay(to *newDir, id replication.PartitionID) (
 		}
 	}
 	return &partitionReplay{r, salvageMachine{
-		Machine: fsm.Machine{Table: r.Table, Commands: machine, Batches: &r.batches}, id: id, from: from.of.cold, to: to.packs, packing: &r.packing,
-		blocking: r.blocking,
+		Machine: fsm.Machine{Table: r.Table, Commands: machine, Batches: &r.batches}, id: id, from: from.of.cold, packing: &r.packing,
+		salvager: salvager{to: to.packs}, blocking: r.blocking,
 	}, from}, nil
 }
 
@@ -291,6 +291,7 @@ func (r *Recovery) add(of *partitionReplay, found *replication.Recovered) {
 		p.Uncertain = from.last - from.committed
 	}
 	r.Partitions, r.Lost = append(r.Partitions, p), append(r.Lost, of.lost...)
+	r.addDoubts(of.Commands.Doubts())
 }
 
 // count counts the keys of a state.

@@ -65,11 +65,11 @@ func (r *recoverer) redistribute(ctx context.Context, to *newDir, made *Recovery
 		if inFlight(batch, all) && !owners.supersedes(batch) {
 			alone := keyspace.New(1)
 			alone.ImportBatch(batch, hashslot.Assignment{Range: batch.Slots}, 0)
-			lost, err := salvage(alone, to.packs, everyPack)
-			if err != nil {
+			sv := salvager{to: to.packs}
+			if err := sv.copyPacks(alone); err != nil {
 				return err
 			}
-			made.Lost = append(made.Lost, lost...)
+			made.Lost = append(made.Lost, sv.lost...)
 			owners.claim(alone, alone.Ownership())
 		}
 	}

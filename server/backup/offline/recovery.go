@@ -1,11 +1,14 @@
 package offline
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -16,8 +19,39 @@ type Recovery struct {
 	From       []string // the old directories
 	Partitions []RecoveredPartition
 	Lost       []LostEntries // cold entries whose files are corrupt or missing
-	Keys       int
-	Databases  int // database count of the old cluster
+	// Rewound lists the groups that may deliver entries again, because the log had to be replayed without lost ones.
+	// Derived lists the keys that may have other content for that reason.
+	Rewound   []RewoundGroup
+	Derived   []DerivedKey
+	Keys      int
+	Databases int // database count of the old cluster
+}
+
+// RewoundGroup names a consumer group of a stream or a topic.
+type RewoundGroup struct {
+	Database      int
+	Stream, Group string
+}
+
+// DerivedKey names a key or a topic.
+type DerivedKey struct {
+	Database int
+	Name     string
+}
+
+// addDoubts adds the results of commands.Machine.Doubts. Each name is listed once, in order.
+func (r *Recovery) addDoubts(rewound []commands.GroupName, derived []keyspace.StreamName) {
+	for _, g := range rewound {
+		r.Rewound = append(r.Rewound, RewoundGroup{g.DB, g.Name, g.Group})
+	}
+	for _, k := range derived {
+		r.Derived = append(r.Derived, DerivedKey{k.DB, k.Name})
+	}
+	slices.SortFunc(r.Rewound, func(a, b RewoundGroup) int {
+		return cmp.Or(a.Database-b.Database, strings.Compare(a.Stream, b.Stream), strings.Compare(a.Group, b.Group))
+	})
+	slices.SortFunc(r.Derived, func(a, b DerivedKey) int { return cmp.Or(a.Database-b.Database, strings.Compare(a.Name, b.Name)) })
+	r.Rewound, r.Derived = slices.Compact(r.Rewound), slices.Compact(r.Derived)
 }
 
 // RecoveredPartition describes how far a partition could be recovered.
@@ -53,10 +87,16 @@ func (r *Recovery) String() string {
 	for _, l := range r.Lost {
 		fmt.Fprintf(&b, "lost: %d entries from %v to %v of stream %.200q in database %d: %s\n", l.Entries, l.First, l.Last, l.Stream, l.Database, l.Why)
 	}
-	diverged := slices.ContainsFunc(r.Lost, func(l LostEntries) bool { return l.BeforeReplay })
-	if diverged {
-		b.WriteString("possibly different: logged commands had read lost entries, and were replayed without them. Scripts and consumer groups may have " +
-			"acted on other entries instead; millrace log dump on the old directory lists the commands\n")
+	for _, g := range r.Rewound {
+		fmt.Fprintf(&b, "delivered again: group %.200q of stream %.200q in database %d returns to its last known position, "+
+			"and may receive acknowledged entries\n", g.Group, g.Stream, g.Database)
+	}
+	for _, k := range r.Derived {
+		fmt.Fprintf(&b, "possibly different: key %.200q in database %d\n", k.Name, k.Database)
+	}
+	if slices.ContainsFunc(r.Lost, func(l LostEntries) bool { return l.BeforeReplay }) {
+		b.WriteString("possibly different: logged commands had read lost entries, and were replayed without them. Scripts, transactions " +
+			"and writes to full streams may have had other effects; millrace log dump on the old directory lists the commands\n")
 	}
 	switch {
 	case len(lacks) > 0:
@@ -66,8 +106,12 @@ func (r *Recovery) String() string {
 	case clustered && len(r.Lost) == 0:
 		b.WriteString("no acknowledged writes are lost, unless one of the directories is an outdated copy\n")
 	}
-	fmt.Fprintf(&b, "new cluster %s in %s: %d keys. %s %s unchanged. Start a node on the new directory, then start empty nodes with --join\n",
+	fmt.Fprintf(&b, "new cluster %s in %s: %d keys. %s %s unchanged. Start a node on the new directory",
 		r.Cluster, r.Dir, r.Keys, strings.Join(r.From, " and "), plural(len(r.From), "is", "are"))
+	if clustered {
+		b.WriteString(", then start empty nodes with --join")
+	}
+	b.WriteByte('\n')
 	if r.Databases != config.Default().Databases {
 		fmt.Fprintf(&b, "the old cluster had %d databases: start the first node with --databases %d\n", r.Databases, r.Databases)
 	}

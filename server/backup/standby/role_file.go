@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -58,7 +59,11 @@ func load(fsys vfs.FS, dir string) (f file, err error) {
 		return f, err
 	}
 	defer from.Close()
-	switch err := json.NewDecoder(io.NewSectionReader(from, 0, maxFile)).Decode(&f); {
+	content, err := io.ReadAll(io.NewSectionReader(from, 0, maxFile))
+	if err != nil {
+		return f, fmt.Errorf("read %s: %w", path, err)
+	}
+	switch err := json.NewDecoder(bytes.NewReader(content)).Decode(&f); {
 	case err == nil && f.Format > fileFormat:
 		return f, fmt.Errorf("%s has format %d, but this version supports up to %d: run the newer version that wrote it", path, f.Format, fileFormat)
 	case err != nil || f.Checksum != f.sum():

@@ -55,10 +55,7 @@ var checks = []check{
 			"has "+display.Count(n.Differing, "replica", "replicas")+" that diverged from the other replicas",
 			"The node repairs them automatically. Keep its log and report this as a bug.")
 	})},
-	{"old-entries-damaged", bad, eachNode(func(_ *Report, n *Node) Finding {
-		return when(n.ColdEntries.Damaged > 0, "has corrupt or missing pack files (cold entries)",
-			"Its log lists them. They are repaired automatically if another node has a copy; if this warning persists, stop the node and run millrace check.")
-	})},
+	{"old-entries-damaged", bad, eachNode((*Report).checkColdEntries)},
 	{"retention-zero", bad, (*Report).checkZeroLimits},
 	{"disk-slow", fault, eachNode(func(_ *Report, n *Node) Finding {
 		return when(n.DiskFault.Condition == fitness.Slow,

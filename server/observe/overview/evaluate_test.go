@@ -160,6 +160,9 @@ func TestFindings(t *testing.T) {
 		{"disk-low", "Node b:1 has 0 bytes of free disk space", func(r shop) { r.Nodes[1].DiskLow = true }, func(r shop) { r.Nodes[1].DiskLow = true; refuse(r, overview.Facts{DiskFull: true}, 1) }},
 		{"disk-low", "writes will be rejected in 9 hours.", func(r shop) { r.Nodes[1].DiskLow = true; fills(r, 1) }, func(r shop) { fills(r, 1) }},
 		{"disk-fills", "Node b:1 will run out of disk space in 9 hours at the current rate. Free space: 52 GB.", func(r shop) { fills(r, 1) }, func(r shop) { fills(r, 1); refuse(r, overview.Facts{DiskFull: true}, 1) }},
+		{"old-entries-damaged", "Node b:1 cannot read 9 entries in corrupt or missing pack files", func(r shop) {
+			r.Nodes[1].ColdEntries = stats.ColdEntries{Damaged: 1, LostEntries: 9, Lost: []stats.LostRange{{Stream: "s", First: "1-1", Last: "5-1", Entries: 5}}}
+		}, none},
 		{"old-entries-damaged", "Node b:1 has corrupt or missing pack files", func(r shop) { r.Nodes[1].ColdEntries.Damaged = 1 }, none},
 		{"old-entries-behind", "Node b:1 is receiving entries faster than", func(r shop) { r.Nodes[1].ColdEntries.Behind = 10 }, func(r shop) { r.Nodes[1].ColdEntries.Behind = 9 }},
 		{"snapshot-failed", "Node b:1 failed to write its last snapshot.", func(r shop) { r.Nodes[1].SaveFailed = true }, none},

@@ -194,7 +194,7 @@ func (d *Disk) NoSpace(err error) error {
 // Close closes the log and the packs, and then the data directory, which holds the lock. It does not return the error of a log that
 // has already failed, because the node has reported it.
 func (d *Disk) Close() error {
-	d.saveLostPacks()
+	d.SaveLostPacks()
 	failed := d.Log.Err() != nil
 	err := d.Log.Close()
 	if failed {

@@ -7,7 +7,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 )
 
-// lostPacksFile holds tiered.Store.LostKeys. It only spares the node a restart, so errors are ignored.
+// lostPacksFile holds tiered.Store.LostKeys. Without it, a start finds the losses again, so errors are ignored.
 const lostPacksFile = "lost-packs"
 
 func (d *Disk) recallLostPacks() {
@@ -15,9 +15,11 @@ func (d *Disk) recallLostPacks() {
 	d.Packs.RecallLost(d.lostPacks)
 }
 
-func (d *Disk) saveLostPacks() {
-	if keys := d.Packs.LostKeys(); !bytes.Equal(keys, d.lostPacks) {
-		_ = d.DataDir.File(lostPacksFile).Write(keys)
+// SaveLostPacks records the lost packs for the next start, if they have changed. Calls must not overlap.
+func (d *Disk) SaveLostPacks() {
+	keys := d.Packs.LostKeys()
+	if !bytes.Equal(keys, d.lostPacks) && d.DataDir.File(lostPacksFile).Write(keys) == nil {
+		d.lostPacks = keys
 	}
 }
 

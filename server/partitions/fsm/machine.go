@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -117,6 +118,9 @@ func prefetchElements(db *keyspace.DB, reqs []*replication.Request, arg int) {
 
 func (m Machine) Unreadable(panicked any) error {
 	if err, ok := panicked.(*streams.PackError); ok {
+		if errors.Is(err, streams.ErrTransient) {
+			return err
+		}
 		return fmt.Errorf("%w; repair the file, restore a backup or the archive, or run millrace recover to create a new data directory without these entries", err)
 	}
 	return nil

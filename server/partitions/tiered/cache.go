@@ -99,7 +99,14 @@ func (c *cache) get(h half) *streams.Opened {
 
 // reserveLocked adds items that one call of read loads, and returns their item.load. read must set opened or err of each.
 func (c *cache) reserveLocked(items []*item, read func([]*item)) (load func()) {
-	load = sync.OnceFunc(func() {
+	var begun atomic.Bool
+	done := make(chan struct{}) // unlike sync.Once, it lets a simulation's clock advance during the wait
+	load = func() {
+		if begun.Swap(true) {
+			<-done
+			return
+		}
+		defer close(done)
 		read(items)
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -113,7 +120,7 @@ func (c *cache) reserveLocked(items []*item, read func([]*item)) (load func()) {
 			}
 		}
 		c.shrinkLocked()
-	})
+	}
 	for _, it := range items {
 		it.load = load
 		c.items[it.half] = it
@@ -242,6 +249,17 @@ func (c *cache) drop(gone func(*packs.Record) bool) {
 	defer c.mu.Unlock()
 	for _, it := range c.items {
 		if it.in != nil && gone(it.of) {
+			c.moveLocked(it, nil)
+		}
+	}
+}
+
+// dropUnpinned evicts the blocks of a pack, except those that a command is about to use.
+func (c *cache) dropUnpinned(r *packs.Record) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, it := range c.items {
+		if it.in != nil && it.of == r && it.pins == 0 {
 			c.moveLocked(it, nil)
 		}
 	}

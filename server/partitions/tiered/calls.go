@@ -21,6 +21,13 @@ var (
 // prefetchPacks makes the called node load the packs for commands that are about to be logged.
 var prefetchPacks = rpc.Method[prefetchRequest, rpc.None]{Name: "tiered.Prefetch", Timeout: time.Second}
 
+// damagedRanges returns the parts of a pack's entries that the called node cannot read. Version 0.6.0 lacks it.
+var damagedRanges = rpc.Method[packs.Key, damageResponse]{Name: "tiered.DamagedRanges", Timeout: time.Minute}
+
+type damageResponse struct{ Ranges []damagedRange }
+
+type damagedRange struct{ From, To uint64 }
+
 type prefetchRequest struct{ Commands []announced }
 
 type announced struct {

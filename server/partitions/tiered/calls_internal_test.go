@@ -13,5 +13,6 @@ func TestCallsKeepTheirWireFormat(t *testing.T) {
 	rpctest.Golden(t, readPack, packRequest{key, 128}, packPiece{131, []byte("abc")})
 	rpctest.Golden(t, offerPacks, offerRequest{2, 300, 5, []offeredPack{{key, 9}, {key, 128}}}, rpc.None{})
 	rpctest.Golden(t, prefetchPacks, prefetchRequest{[]announced{{3, [][]byte{[]byte("repack")}, true}}}, rpc.None{})
+	rpctest.Golden(t, damagedRanges, key, damageResponse{[]damagedRange{{0, 300}}})
 	rpctest.Golden(t, fetchFile, fetchRequest{2, 300, 1}, fetchResponse{4})
 }

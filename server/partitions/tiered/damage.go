@@ -1,14 +1,15 @@
 package tiered
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/packs"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // damage is an unreadable pack, or a corrupt file whose packs may all be readable.
@@ -17,21 +18,56 @@ type damage struct {
 	file uint64
 }
 
+// loss is what is unreadable of a pack that has no copy.
+type loss struct {
+	entries []packs.Range // may be empty, if only checksums or IDs are corrupt
+	ids     bool
+}
+
 // damageSet is the set of packs and files that are known to be damaged.
 type damageSet struct {
-	found syncx.Signal // notified when there is new damage
+	found   syncx.Signal // notified when there is new damage
+	changed syncx.Signal // notified when lost has changed
 
-	mu   sync.Mutex // guards all and lost
-	all  map[damage]struct{}
-	lost map[*packs.Record]commands.Loss // the packs in all that have no copy
+	mu      sync.Mutex // guards the fields below
+	all     map[damage]struct{}
+	lost    map[*packs.Record]loss // the packs in all that have no copy
+	version uint64                 // counts the changes of lost
 
-	declaration atomic.Pointer[[][]byte] // caches Store.Losses; nil after lost has changed
+	declaration atomic.Pointer[declaration] // nil after lost has changed
 }
 
 func (s *damageSet) init() {
-	s.found = syncx.NewSignal()
+	s.found, s.changed = syncx.NewSignal(), syncx.NewSignal()
 	s.all = map[damage]struct{}{}
-	s.lost = map[*packs.Record]commands.Loss{}
+	s.lost = map[*packs.Record]loss{}
+}
+
+// setLost records the loss of a damaged pack, and reports whether that is a change.
+func (s *damageSet) setLost(r *packs.Record, l loss) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, damaged := s.all[damage{pack: r}]
+	was, known := s.lost[r]
+	if !damaged || known && was.ids == l.ids && slices.Equal(was.entries, l.entries) {
+		return false
+	}
+	s.lost[r] = l
+	s.lostChangedLocked()
+	return true
+}
+
+func (s *damageSet) lostChangedLocked() {
+	s.version++
+	s.declaration.Store(nil)
+	s.changed.Notify()
+}
+
+// losses returns a copy of the lost packs, and their version.
+func (s *damageSet) losses() (map[*packs.Record]loss, uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.lost), s.version
 }
 
 // add records a damaged pack or file, and reports whether it was not yet known.
@@ -52,9 +88,9 @@ func (s *damageSet) remove(d damage) bool {
 	defer s.mu.Unlock()
 	_, known := s.all[d]
 	delete(s.all, d)
-	if known {
+	if _, lost := s.lost[d.pack]; lost {
 		delete(s.lost, d.pack)
-		s.declaration.Store(nil)
+		s.lostChangedLocked()
 	}
 	return known
 }
@@ -85,6 +121,33 @@ func (s *damageSet) count() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.all)
+}
+
+// reported returns the number of damaged packs, plus that of the damaged files without any.
+func (s *damageSet) reported() (n int) {
+	all := s.list()
+	withPacks := map[uint64]bool{}
+	for _, d := range all {
+		if d.pack != nil {
+			withPacks[d.pack.FileOf()] = true
+		}
+	}
+	for _, d := range all {
+		if d.pack != nil || !withPacks[d.file] {
+			n++
+		}
+	}
+	return n
+}
+
+// IsDamage reports whether an error means that cold entries are corrupt or missing.
+func IsDamage(err error) bool {
+	unreadable, ok := errors.AsType[*streams.PackError](err)
+	if !ok {
+		return errors.Is(err, ErrMissing)
+	}
+	cause := unreadable.Err
+	return packs.IsDamage(cause) || errors.Is(cause, streams.ErrNoPlace) || errors.Is(cause, streams.ErrCorrupt)
 }
 
 func (s *Store) noteDamage(d damage, err error) {

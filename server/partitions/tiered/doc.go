@@ -3,6 +3,8 @@
 // and when a pack can be deleted. In a cluster, replicas have the same packs, and fetch missing or damaged ones from each other
 // (peers.go, repair.go). From feature level 4, packs are shared by streams, and are read and cached by the block. The space of deleted
 // blocks is reclaimed by moving the other blocks to new packs (rewrite.go). Writes wait while packing is behind (backpressure.go).
+// A damaged pack without a copy is lost: the log declares it (losses.go), a survey names its entries (lost_survey.go), and an operator
+// can delete those (lost_drop.go).
 //
 // Invariants:
 //
@@ -13,6 +15,8 @@
 //  4. Bytes from another node are used only if they match the hash in the state.
 //  5. The buffer of a block is reused only after the block is evicted, and all its readers have
 //     released it. Readers are counted under the cache's lock.
+//  6. Only an error for which packs.IsDamage holds makes a pack damaged. Any other leaves no trace.
+//  7. Soon after a loss, and at an orderly stop, the node can restart without the lost packs (lost_restart.go).
 //
 // Imported by server/partitions/disk, server/partitions, server/backup/online and server/backup/offline. Its goroutines are started by Store.Run, Store.Repair
 // and Packer.Run, whose callers wait for them. Without them a Store reads and copies packs, but writes no new ones. Each

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/storage/packs"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // A read that hangs would block the replica that applies it, and all its clients. So the node also
@@ -21,7 +22,7 @@ const (
 	maxOverdue = 64
 )
 
-var errReadTimeout = fmt.Errorf("the disk does not respond (%w), and no other copy is available: check the node's volume, and retry", os.ErrDeadlineExceeded)
+var errReadTimeout = fmt.Errorf("%w (%w), and no other copy is available: check the node's volume, and retry", streams.ErrTransient, os.ErrDeadlineExceeded)
 
 // Whole reports whether all packs are readable, as far as the store knows.
 func (s *Store) Whole() bool { return s.damaged.count() == 0 && s.overdue.Load() == 0 }

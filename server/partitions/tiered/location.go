@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"github.com/millrace-io/millrace/storage/packs"
+	"github.com/millrace-io/millrace/storage/vfs"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -159,6 +160,9 @@ func (l location) read(half streams.Half) ([]byte, error) {
 	if errors.Is(err, packs.ErrErased) {
 		return nil, err
 	}
+	if vfs.IsTransient(err) {
+		err = fmt.Errorf("%w: %w", streams.ErrTransient, err)
+	}
 	l.store.noteFailed(l.record, err)
 	if !l.store.hasCopies() {
 		l.store.noteLost(l.record) // the damage may have grown
@@ -169,7 +173,7 @@ func (l location) read(half streams.Half) ([]byte, error) {
 	c, failed := l.store.fetch(context.Background(), l.record.Key(), 0)
 	if failed != nil {
 		l.store.noteLost(l.record)
-		return nil, fmt.Errorf("%w, and %w", err, failed)
+		return nil, fmt.Errorf("%w, and %v", err, failed) // only the local error tells whether it is damage
 	}
 	return halfOf(c, half)
 }

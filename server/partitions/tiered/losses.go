@@ -12,35 +12,74 @@ import (
 
 // A damaged pack is lost while neither another node nor the archive provides a copy.
 
+// declaration is the internal command that declares the lost packs. Its fields are nil if there are none.
+type declaration struct {
+	args   [][]byte
+	parsed *commands.Losses
+}
+
 // Losses returns the internal command that declares the lost packs, or nil if there are none.
-func (s *Store) Losses() [][]byte {
-	if cached := s.damaged.declaration.Load(); cached != nil {
-		return *cached
+func (s *Store) Losses() [][]byte { return s.damaged.declare().args }
+
+// Declared returns what that command declares, or nil.
+func (s *Store) Declared() *commands.Losses { return s.damaged.declare().parsed }
+
+func (s *damageSet) declare() *declaration {
+	if cached := s.declaration.Load(); cached != nil {
+		return cached
 	}
-	s.damaged.mu.Lock()
-	defer s.damaged.mu.Unlock()
-	args := commands.DeclareLosses(slices.Collect(maps.Values(s.damaged.lost)))
-	s.damaged.declaration.Store(&args)
-	return args
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var all []commands.Loss
+	for r, l := range s.lost {
+		k := r.Key()
+		number := streams.PackNumber{Group: k.Group, Index: k.Index, Count: k.Count}
+		ranges := l.entries
+		if len(ranges) == 0 {
+			ranges = []packs.Range{{From: r.Size(), To: r.Size()}}
+		}
+		for _, one := range ranges {
+			all = append(all, commands.Loss{First: number, Last: number, From: one.From, To: one.To, IDs: l.ids})
+		}
+	}
+	d := &declaration{args: commands.DeclareLosses(all)}
+	if d.args != nil {
+		d.parsed, _ = commands.ParseLosses(d.args[1:]) // it has only numbers
+	}
+	s.declaration.Store(d)
+	return d
 }
 
 // hasCopies reports whether a damaged pack may be available elsewhere.
 func (s *Store) hasCopies() bool { return s.hasReplicas() || s.hasArchive() }
 
-// noteLost records which parts of a damaged pack are unreadable.
+// noteLost records which parts of a damaged pack are unreadable. If it cannot tell now, the next repair does.
 func (s *Store) noteLost(r *packs.Record) {
-	k := r.Key()
-	number := streams.PackNumber{Group: k.Group, Index: k.Index, Count: k.Count}
-	_, err := r.IDs()
-	loss := commands.Loss{First: number, Last: number, IDs: err != nil}
-	loss.From, loss.To = r.UnreadableRange()
-
-	s.damaged.mu.Lock()
-	defer s.damaged.mu.Unlock()
-	if _, damaged := s.damaged.all[damage{pack: r}]; damaged {
-		s.damaged.lost[r] = loss
-		s.damaged.declaration.Store(nil)
+	if !s.damaged.has(damage{pack: r}) {
+		return
 	}
+	entries, err := r.DamagedRanges()
+	_, idsErr := r.IDs()
+	if err != nil || idsErr != nil && !packs.IsDamage(idsErr) {
+		return
+	}
+	if s.damaged.setLost(r, loss{entries, idsErr != nil}) {
+		s.cache.dropUnpinned(r) // no replay could repeat a rewrite that has read from the cache
+	}
+}
+
+// knownLost returns the packs that this process or the previous one has found lost.
+func (s *Store) knownLost() []packs.Key {
+	var keys []packs.Key
+	for k := range s.wasLost {
+		if s.files.Find(k) == nil {
+			keys = append(keys, k)
+		}
+	}
+	for _, r := range s.lostRecords() {
+		keys = append(keys, r.Key())
+	}
+	return keys
 }
 
 func (s *Store) lostRecords() []*packs.Record {
@@ -62,14 +101,16 @@ func (s *Store) recheckLost() {
 const lostKeysHeader = "MILLRACE LOST 1\n"
 
 // LostKeys returns the encoded keys of the lost packs, for RecallLost after a restart, or nil for none.
-func (s *Store) LostKeys() (keys []byte) {
+func (s *Store) LostKeys() []byte {
+	var all [][]byte
 	for _, r := range s.lostRecords() {
-		keys = r.Key().Append(keys)
+		all = append(all, r.Key().Append(nil))
 	}
-	if keys == nil {
+	if all == nil {
 		return nil
 	}
-	return append([]byte(lostKeysHeader), keys...)
+	slices.SortFunc(all, bytes.Compare) // so that equal losses give equal bytes
+	return append([]byte(lostKeysHeader), bytes.Join(all, nil)...)
 }
 
 // RecallLost marks the packs from LostKeys as lost if they are still unreadable, so that no command

@@ -6,7 +6,6 @@ import (
 	"os"
 	"testing"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -24,7 +23,7 @@ func TestGoldenLostKeys(t *testing.T) {
 	}
 	key := packs.Key{Index: 300, Group: 2, Count: 1, Hash: [16]byte{7}}
 	s.RecallLost(golden)
-	s.damaged.lost[s.files.RecordFor(key, 1)] = commands.Loss{}
+	s.damaged.lost[s.files.RecordFor(key, 1)] = loss{}
 	if got := s.LostKeys(); !s.wasLost[key] || !bytes.Equal(got, golden) {
 		t.Errorf("read %v, wrote %q", s.wasLost, got)
 	}

@@ -19,11 +19,25 @@ func (f *newFile) add(k packs.Key, size int64, ids, entries []byte) error {
 	if _, added := f.records[k]; added {
 		return nil
 	}
-	f.note(k, f.store.findIntact(k))
+	f.note(k, f.store.findVerified(k))
 	if f.records[k] != nil {
 		return nil
 	}
 	return f.write(func() error { return f.w.Add(f.store.content(k, size, ids, entries)) })
+}
+
+// findVerified is like findIntact, but reads the pack: its content is at hand now, and soon no longer.
+func (s *Store) findVerified(k packs.Key) *packs.Record {
+	r := s.findIntact(k)
+	if r == nil {
+		return nil
+	}
+	_, err := r.Copy()
+	if !packs.IsDamage(err) {
+		return r
+	}
+	s.noteDamage(damage{file: r.FileOf()}, err)
+	return nil
 }
 
 // addCopy adds a pack even if the store has it, because the stored copy may be damaged.

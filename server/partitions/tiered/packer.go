@@ -81,6 +81,9 @@ type Packer struct {
 	unused   unusedPacks
 	oldViews oldViews
 
+	surveyed      atomic.Pointer[survey] // nil before the first
+	lossSnapshots lossSnapshots
+
 	budget atomic.Int64 // the effective stream-memory limit in bytes; 0 if all entries stay in memory
 	behind atomic.Int64 // since when packs waiting for the disk have kept memory above the budget, in Unix ns; 0 if they do not
 
@@ -140,6 +143,7 @@ func (p *Packer) Run(ctx context.Context) {
 	defer rewriting.Wait()
 	defer p.Active.Store(false) // ends the waits of writes
 	rewriting.Go(func() { (&rewriter{Packer: p}).run(ctx) })
+	rewriting.Go(func() { p.trackLosses(ctx) })
 	for {
 		pause := pollIdle
 		for _, r := range p.all() {
@@ -288,6 +292,9 @@ func (p *Packer) packReplica(ctx context.Context, r *Replica, tails bool) error 
 func (p *Packer) Stats() stats.Packs {
 	f, sums := p.store.Stats(), p.sums()
 	f.Count, f.Bytes, f.Budget = sums.Packs, sums.PackSize, p.budget.Load()
+	if s := p.surveyed.Load(); s != nil {
+		f.Lost, f.LostEntries = s.ranges(maxShownRanges), s.entries
+	}
 	if since := p.behind.Load(); since != 0 {
 		f.Behind = time.Since(time.Unix(0, since)).Seconds()
 	}

@@ -53,6 +53,7 @@ func (s *Store) Join(peers *rpc.Peers, others Peers) {
 	readPack.Handle(peers, s.handleReadPack)
 	offerPacks.Handle(peers, s.handleOffer)
 	prefetchPacks.Handle(peers, s.handlePrefetch)
+	damagedRanges.Handle(peers, s.handleDamagedRanges)
 	fetchFile.Handle(peers, s.handleFetchFile)
 }
 

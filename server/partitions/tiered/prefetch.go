@@ -117,7 +117,7 @@ func (p *Packer) needsLoad(touching []commands.Request) bool {
 		}
 	}()
 	unknown := false
-	packed := commands.PackedStreams(func(db int, name []byte) *keyspace.StreamValue {
+	packed := p.preloader(func(db int, name []byte) *keyspace.StreamValue {
 		return p.findPacked(name, func(r *Replica) *keyspace.StreamValue {
 			if r.partition.ReadLock().TryRLock() {
 				locked = append(locked, r)
@@ -133,17 +133,35 @@ func (p *Packer) needsLoad(touching []commands.Request) bool {
 	return slices.ContainsFunc(touching, func(one commands.Request) bool { return packed.NeedsLoad(one, now) || unknown })
 }
 
+func (p *Packer) preloader(find commands.PackedStreams) commands.Preloader {
+	pre := commands.Preloader{Streams: find, Lost: p.store.Declared()}
+	if pre.Lost != nil {
+		pre.Level, _ = p.o.Node.Levels()
+	}
+	return pre
+}
+
 // load loads and pins the packs that commands need in the current state.
 func (p *Packer) load(pinned *pins, touching ...commands.Request) error {
 	for _, one := range touching {
-		packed := commands.PackedStreams(func(db int, name []byte) *keyspace.StreamValue {
-			return p.findPacked(name, func(r *Replica) *keyspace.StreamValue { return r.copyFor(db, name, one.Args) })
-		})
-		if err := packed.Load(one, time.Now().UnixMilli(), pinned.add); err != nil {
+		if err := p.loadOne(pinned, one); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// loadOne tries again if it has found a new loss, which the command may work around.
+func (p *Packer) loadOne(pinned *pins, q commands.Request) error {
+	for {
+		pre := p.preloader(func(db int, name []byte) *keyspace.StreamValue {
+			return p.findPacked(name, func(r *Replica) *keyspace.StreamValue { return r.copyFor(db, name, q.Args) })
+		})
+		err := pre.Load(q, time.Now().UnixMilli(), pinned.add)
+		if !IsDamage(err) || p.store.Declared() == pre.Lost {
+			return err
+		}
+	}
 }
 
 // announce asks the other nodes to load the packs that commands need, and waits briefly for them. Otherwise their replicas would wait

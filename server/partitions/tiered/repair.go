@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -19,10 +20,10 @@ const (
 	repairBackoff = 10
 )
 
-// Repair rewrites missing or damaged packs from other nodes or the archive, and replaces their files, until ctx ends. The replicas
-// must already have been restored from their snapshots.
+// Repair rewrites missing or damaged packs from other nodes or the archive, and replaces each damaged file once it has no lost
+// pack, until ctx ends. The replicas must already have been restored from their snapshots.
 func (s *Store) Repair(ctx context.Context) {
-	m := repairer{Store: s}
+	m := newRepairer(s)
 	tick := time.NewTicker(repairEvery)
 	defer tick.Stop()
 	for {
@@ -45,7 +46,11 @@ type repairer struct {
 	*Store
 	failed string    // the error of the last attempt
 	again  time.Time // the earliest time of the next attempt
+	// examined has the files that were read whole. Without a source of copies, once is enough.
+	examined map[uint64]bool
 }
+
+func newRepairer(s *Store) *repairer { return &repairer{Store: s, examined: map[uint64]bool{}} }
 
 // Unrepairable reports whether there are damaged packs that the last repair found neither on another node nor in the archive.
 func (s *Store) Unrepairable() bool {
@@ -56,20 +61,23 @@ func (s *Store) Unrepairable() bool {
 func (s *Store) CheckFiles() {
 	gone, _ := s.files.RemovedExternally() // after an error the next check may succeed
 	for _, f := range gone {
+		s.files.CloseKept() // or it would stay readable for some seconds
 		s.noteDamage(damage{file: f.Number}, fmt.Errorf("%s is missing", f.Path))
 		if s.hasCopies() {
 			continue
 		}
 		for _, r := range s.files.Unreadable(f.Number) {
-			if s.damaged.add(damage{pack: r}) {
-				s.noteLost(r)
-			}
+			s.damaged.add(damage{pack: r})
+			s.noteLost(r)
 		}
 	}
 }
 
 func (re *repairer) try(ctx context.Context) {
-	if re.damaged.count() == 0 || len(re.reachable()) == 0 && !re.hasArchive() { // nothing to repair, or no source to repair from; unreachable nodes are logged elsewhere
+	if re.damaged.count() == 0 {
+		return
+	}
+	if re.hasReplicas() && len(re.reachable()) == 0 && !re.hasArchive() { // unreachable nodes are logged elsewhere
 		return
 	}
 	began := time.Now()
@@ -77,7 +85,7 @@ func (re *repairer) try(ctx context.Context) {
 	case err == nil:
 		re.failed = ""
 	case ctx.Err() == nil:
-		if err.Error() != re.failed {
+		if err.Error() != re.failed && (re.hasCopies() || !errors.Is(err, errNowhere)) {
 			re.logger.Error("cannot repair cold entries", "code", "pack-repair-failed", "err", err)
 		}
 		re.failed, re.again = err.Error(), time.Now().Add(repairBackoff*time.Since(began))
@@ -125,10 +133,14 @@ func (re *repairer) examine(ctx context.Context) map[uint64]bool {
 		}
 		files[number] = true
 		re.damaged.add(damage{file: number}) // the file counts as damaged until it is replaced
+		if re.examined[number] && !re.hasCopies() {
+			continue
+		}
 		for _, r := range re.files.Unreadable(number) {
 			re.damaged.add(damage{pack: r})
 		}
 	}
+	re.examined = maps.Clone(files)
 	return files
 }
 

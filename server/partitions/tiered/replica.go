@@ -1,6 +1,7 @@
 package tiered
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -105,12 +106,15 @@ func (r *Replica) Reset() { r.copies.inUse(time.Now()) }
 func (r *Replica) Adopt(from replication.SectionReader) error {
 	restored := r.machine.State().TakePacks()
 	source, isSnapshot := from.(interface{ Meta() snapshot.Meta })
-	if err := r.store.Adopt(restored); err != nil {
-		missing := slices.DeleteFunc(slices.Clone(restored), func(p keyspace.NewPack) bool { return r.store.files.Find(keyOf(p.Pack)) != nil })
-		if !isSnapshot || r.logRecreates(missing, source.Meta().Index) {
+	err := r.store.Adopt(restored)
+	if isSnapshot && r.olderRecreates(r.store.unreadable(restored), source.Meta().Index) {
+		return cmp.Or(err, errRecreatable)
+	}
+	if err != nil {
+		if !isSnapshot {
 			return err
 		}
-		r.store.adoptLost(missing)
+		r.store.adoptLost(slices.DeleteFunc(slices.Clone(restored), func(p keyspace.NewPack) bool { return r.store.files.Find(keyOf(p.Pack)) != nil }))
 	}
 	if isSnapshot {
 		var names Names
@@ -120,15 +124,6 @@ func (r *Replica) Adopt(from replication.SectionReader) error {
 		r.named.note(source.Meta().Index, names)
 	}
 	return nil
-}
-
-// logRecreates reports whether a start from a snapshot before index would recreate some of the packs.
-func (r *Replica) logRecreates(missing []keyspace.NewPack, index uint64) bool {
-	list, _ := r.partition.Snapshots()
-	older := slices.IndexFunc(list, func(s snapshot.Info) bool { return s.Index < index })
-	return older >= 0 && slices.ContainsFunc(missing, func(p keyspace.NewPack) bool {
-		return p.Number().Group == r.group && p.Number().Index > list[older].Index
-	})
 }
 
 // Pin blocks until the packs of a view are durable. They are then kept for as long as the snapshot with the given index exists.

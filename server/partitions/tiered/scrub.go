@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/storage/packs"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // Every file is scrubbed once in 30 days, so that damage is found while a backup still has the entries. The schedule depends only on
@@ -63,7 +62,7 @@ func (s *Store) Verify(wanted func(packs.File) bool) (faults []error) {
 			if lost == nil {
 				d.file = f.Number
 			}
-			if !vfs.IsShortage(err) {
+			if packs.IsDamage(err) {
 				s.noteDamage(d, err)
 			}
 			faults = append(faults, err)

@@ -149,7 +149,7 @@ func (s *Store) Adopt(restored []keyspace.NewPack) error {
 		return Missing(missing)
 	}
 	if !s.hasReplicas() && !s.archive.Follows() { // the log replay of a standalone primary may need the packs, so fetch them from the archive now
-		m := repairer{Store: s}
+		m := newRepairer(s)
 		_ = m.repair(context.Background()) // ignore the error; Missing reports any remaining packs more precisely
 		return Missing(slices.DeleteFunc(missing, func(p keyspace.NewPack) bool { return s.files.Find(keyOf(p.Pack)) != nil }))
 	}
@@ -159,9 +159,21 @@ func (s *Store) Adopt(restored []keyspace.NewPack) error {
 	return nil
 }
 
+// unreadable returns the packs that are missing, or known to be damaged.
+func (s *Store) unreadable(all []keyspace.NewPack) (keys []packs.Key) {
+	for _, p := range all {
+		if k := keyOf(p.Pack); s.findIntact(k) == nil {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
 // adoptLost lets a standalone node start without packs that are in no file.
 func (s *Store) adoptLost(missing []keyspace.NewPack) {
-	s.logger.Error("starting without some cold entries; commands that need them fail", "code", "pack-damaged", "err", Missing(missing))
+	first := missing[0]
+	s.logger.Error("cold entries are missing from the pack files; starting without them: see millrace health",
+		"code", "pack-damaged", "packs", len(missing), "first", first.Number(), "database", first.Of.DB, "stream", topic.NameOf(first.Of.Name))
 	s.files.NumberAbove(uint64(time.Now().Unix())) // the missing files may be put back, so their names must stay free
 	for _, p := range missing {
 		r := s.files.RecordFor(keyOf(p.Pack), p.Size())
@@ -256,7 +268,7 @@ func (s *Store) Missing() int64 { return s.offers.missing() }
 func (s *Store) Stats() stats.Packs {
 	files := s.files.Stats()
 	return stats.Packs{
-		ColdEntries: stats.ColdEntries{Files: files.Bytes, Damaged: s.damaged.count()},
+		ColdEntries: stats.ColdEntries{Files: files.Bytes, Damaged: s.damaged.reported()},
 		Dead:        files.DeadBytes, Unwritten: s.Unwritten(), Cached: s.cache.bytes.Load(),
 		Missing: s.offers.missing(), Repaired: s.repaired.Load(), Fetched: s.fetched.Load(),
 		Reads: s.reads.Load(), Hits: s.hits.Load(), Waits: s.waits.Load(), LongestWait: time.Duration(s.longestWait.Load()),

@@ -28,6 +28,8 @@ func codeOfReply(err error) codes.Code {
 		return codes.Unavailable
 	case rule.Retry == errcode.Later:
 		return codes.ResourceExhausted
+	case errcode.Is(err, errcode.ColdEntriesLost):
+		return codes.DataLoss
 	case errcode.Is(err, errcode.NoGroup, errcode.NoSuchKey):
 		return codes.NotFound
 	case errcode.Is(err, errcode.BusyGroup):

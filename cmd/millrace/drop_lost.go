@@ -1,0 +1,68 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/stats"
+)
+
+func newDropLost() *cobra.Command {
+	own := newFlagGroup("Deletion")
+	yes := own.Flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	cmd := clusterCommand(&cobra.Command{
+		Use:   "drop-lost",
+		Short: "Delete the cold entries that damaged pack files have made unreadable",
+		Long: "List the entries that a running node cannot read and has found no copy of, and delete them after confirmation.\n" +
+			"No other entry is deleted, and no consumer group moves. Afterwards reads, trimming and backups work again.\n" +
+			"In a cluster, all nodes must be up. See \"Damaged cold entries\" in the manual.",
+		Example: "  millrace drop-lost",
+		Args:    noArgs,
+	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error { return dropLost(c, cmd, *yes) }, own)
+	setDefaultWait(cmd, "10m")
+	return cmd
+}
+
+func dropLost(c *redisconn.Conn, cmd *cobra.Command, yes bool) error {
+	reply, err := callBytes(c, "lost")
+	if err != nil {
+		return err
+	}
+	var lost stats.LostList
+	if err := json.Unmarshal(reply, &lost); err != nil {
+		return fmt.Errorf("decode the list of lost entries: %w", err)
+	}
+	out := cmd.OutOrStdout()
+	if lost.Entries == 0 {
+		_, err := fmt.Fprintln(out, "this node knows of no lost entries")
+		return err
+	}
+	for _, r := range lost.Ranges {
+		fmt.Fprintf(out, "lost: %s of stream %q in database %d\n", r.IDs(), string(r.Stream), r.Database)
+	}
+	entries := display.Count(int(lost.Entries), "entry", "entries")
+	effect := "deletes " + entries + " for good"
+	if slices.ContainsFunc(lost.Ranges, func(r stats.LostRange) bool { return r.InLog }) {
+		effect += ", although a restart of the node would rebuild some or all from its log"
+	}
+	if err := confirmEffect(cmd, yes, effect+levelEffect(c, cmd, feature.LostJobs)); err != nil {
+		return err
+	}
+	return manage(c, cmd, "deleted "+entries, "lost", "drop", lost.Digest)
+}
+
+// levelEffect returns the end of an effect for a command that raises a standalone node to a feature level, or "".
+func levelEffect(c *redisconn.Conn, cmd *cobra.Command, needed int) string {
+	level, err := strconv.Atoi(c.Client.InfoMap(cmd.Context(), "server").Item("Server", "millrace_level"))
+	if err != nil || level >= needed {
+		return ""
+	}
+	return "; it also raises the feature level, so older versions can no longer open the data directory"
+}

@@ -1,0 +1,45 @@
+package control
+
+import (
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+// MILLRACE LOST [DROP digest]: lists or deletes the cold entries that have no intact copy.
+var millraceLost = Command{
+	Name: "lost", Syntax: "MILLRACE LOST [DROP digest]",
+	Summary: "Returns the cold entries that this node cannot read, as JSON, or deletes them.",
+	Since:   "0.7.0", Group: "cluster", Complexity: "O(N) where N is the number of keys and blocks of cold entries",
+	Differences: "`DROP` takes the `digest` of that list, and fails if the list has changed. It returns the number of deleted entries, and needs " +
+		"feature level 7: see [Damaged cold entries](../run/damage.md).",
+	Arguments: []Argument{{Name: "digest", Type: "string", Token: "DROP", Optional: true}},
+	Arity:     -2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
+	Class: Barrier,
+	Serve: serveLost,
+}
+
+func serveLost(c *ServeCall) error {
+	node := c.Node
+	switch {
+	case len(c.Args) == 2:
+		c.Background(func() ([]byte, error) {
+			list, err := node.LostEntries()
+			if err != nil {
+				return nil, commands.WithCode(err)
+			}
+			return wire.AppendBulk(nil, list), nil
+		})
+	case len(c.Args) == 4 && commands.EqualFold(c.Args[2], "drop"):
+		digest := string(c.Args[3])
+		c.Background(func() ([]byte, error) {
+			entries, err := node.DropLost(digest)
+			if err != nil {
+				return nil, commands.WithCode(err)
+			}
+			return wire.AppendInt(nil, int64(entries)), nil
+		})
+	default:
+		return commands.ErrSyntax
+	}
+	return nil
+}

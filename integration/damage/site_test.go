@@ -1,0 +1,252 @@
+package damage
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/inprocess"
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/servertest"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+func TestMain(m *testing.M) {
+	waittest.RaiseParallelism()
+	suite.Tune()
+	suite.Serialize()
+	os.Exit(m.Run())
+}
+
+// site is a standalone node through all its restarts and recoveries.
+type site struct {
+	t          *testing.T
+	disk       *vfs.Mem
+	faults     func(vfs.Op) error // may be nil
+	dir        string
+	partitions int
+	log        servertest.Log
+
+	network *meshtest.Network
+	process *inprocess.Process // nil while the node is down
+	*servertest.Client
+}
+
+func newSite(t *testing.T, partitions int) *site { return newSiteWith(t, partitions, nil) }
+
+func newSiteWith(t *testing.T, partitions int, faults func(vfs.Op) error) *site {
+	s := &site{t: t, disk: vfs.NewMem(), faults: faults, dir: servertest.DataDir, partitions: partitions}
+	s.log.PrintOnFailure(t)
+	t.Cleanup(s.stop)
+	must.OK(t, s.start())
+	return s
+}
+
+func (s *site) config() *config.Config {
+	c := servertest.Config(servertest.ByHand, servertest.InBubble, servertest.InPartitions(s.partitions))
+	c.Dir = s.dir
+	return c
+}
+
+func (s *site) outside() server.Outside {
+	if s.faults == nil {
+		return server.Outside{FS: s.disk}
+	}
+	return server.Outside{FS: vfs.WithFaults(s.disk, s.faults)}
+}
+
+func (s *site) logger() *slog.Logger { return slog.New(slog.NewTextHandler(&s.log, nil)) }
+
+// start returns the error with which the node exits before it is ready. Like server.Run, it obeys ErrStartAgain.
+func (s *site) start() error {
+	for {
+		if err := s.startOnce(); !errors.Is(err, replication.ErrStartAgain) {
+			return err
+		}
+	}
+}
+
+func (s *site) startOnce() error {
+	s.network = meshtest.New()
+	o := s.outside()
+	o.Listen = s.network.Listen
+	p := inprocess.Launch(inprocess.Open(func(ctx context.Context) (inprocess.Node, error) {
+		return server.OpenOn(ctx, o, s.config(), s.logger())
+	}))
+	select {
+	case <-p.Done:
+		return p.Err
+	case <-p.Ready:
+	}
+	s.process = p
+	s.Client = s.dial()
+	return nil
+}
+
+func (s *site) dial() *servertest.Client {
+	conn, err := s.network.Dial("client:1")(s.t.Context(), s.process.Addr)
+	must.OK(s.t, err)
+	s.t.Cleanup(func() { conn.Close() })
+	return servertest.NewClient(conn)
+}
+
+func (s *site) stop() {
+	if s.process != nil {
+		s.Close()
+		_ = s.process.Stop(s.t) // it may have halted
+		s.process = nil
+	}
+}
+
+func (s *site) kill() {
+	image := s.disk.KillProcess()
+	s.stop()
+	s.disk = image
+}
+
+// recover does what the message of a start that has failed advises.
+func (s *site) recover(cause error) *server.Recovery {
+	s.t.Helper()
+	if server.EndingOf(cause) != server.Damaged || !strings.Contains(cause.Error(), "run millrace recover") {
+		s.t.Fatalf("the node exits with ending %d: %v", server.EndingOf(cause), cause)
+	}
+	to := s.dir + "-new"
+	report, err := server.Recover(s.t.Context(), s.outside(), s.config(), []string{s.dir}, to, s.logger())
+	must.OK(s.t, err)
+	s.dir = to
+	must.OK(s.t, s.start())
+	return report
+}
+
+func (s *site) run(lines ...string) {
+	s.t.Helper()
+	for _, line := range lines {
+		s.Must(s.t, line)
+	}
+}
+
+func (s *site) decode(command string, to any) {
+	s.t.Helper()
+	must.OK(s.t, json.Unmarshal([]byte(s.Must(s.t, command).(string)), to))
+}
+
+// warning returns the text of the health warning about pack files, or "".
+func (s *site) warning() string {
+	var r overview.Report
+	s.decode("MILLRACE OVERVIEW", &r)
+	for _, f := range r.Findings {
+		if f.Kind == "old-entries-damaged" {
+			return f.Text
+		}
+	}
+	return ""
+}
+
+// awaitWarning waits until the warning contains a text, or has gone if that is "".
+func (s *site) awaitWarning(text string) (warning string) {
+	s.t.Helper()
+	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(100 * time.Millisecond) {
+		warning = s.warning()
+		if strings.Contains(warning, text) && (text == "") == (warning == "") {
+			return warning
+		}
+	}
+	s.t.Fatalf("health says %q, want %q", warning, text)
+	return ""
+}
+
+func (s *site) lost() (list stats.LostList) {
+	s.decode("MILLRACE LOST", &list)
+	return list
+}
+
+// dropLost does what millrace drop-lost does.
+func (s *site) dropLost() stats.LostList {
+	s.t.Helper()
+	list := s.lost()
+	if n := s.Must(s.t, "MILLRACE LOST DROP "+list.Digest); n != int64(list.Entries) {
+		s.t.Errorf("%v entries were dropped, but %d were listed", n, list.Entries)
+	}
+	return list
+}
+
+func (s *site) backUp() error {
+	id := s.Must(s.t, "MILLRACE BACKUP FAST")
+	for {
+		switch part := s.Do(s.t, fmt.Sprint("MILLRACE BACKUP ", id)).(type) {
+		case resptest.Error:
+			return part
+		case string:
+			if part != "" {
+				continue
+			}
+		}
+		return nil
+	}
+}
+
+func (s *site) packFiles() (paths []string) {
+	names, _ := s.disk.ReadDir(filepath.Join(s.dir, "packs")) // there may be none yet
+	for _, name := range names {
+		if filepath.Ext(name) == ".packs" {
+			paths = append(paths, filepath.Join(s.dir, "packs", name))
+		}
+	}
+	return paths
+}
+
+// edit changes up to n bytes of a file.
+func (s *site) edit(path string, offset int64, n int, change func([]byte)) {
+	f, err := s.disk.OpenFile(path, os.O_RDWR, 0)
+	must.OK(s.t, err)
+	defer f.Close()
+	b := make([]byte, n)
+	n, _ = f.ReadAt(b, offset) // the file may end earlier
+	change(b[:n])
+	_, err = f.WriteAt(b[:n], offset)
+	must.OK(s.t, errors.Join(err, f.Sync()))
+}
+
+func (s *site) flipBit(path string, offset int64) {
+	s.edit(path, offset, 1, func(b []byte) { b[0] ^= 4 })
+}
+
+// entry is an entry of a reply.
+type entry struct {
+	id     string
+	fields []any
+}
+
+// entriesOf returns the entries of a reply of XRANGE.
+func entriesOf(reply any) (all []entry) {
+	list, _ := reply.([]any)
+	for _, e := range list {
+		fields, _ := e.([]any)[1].([]any)
+		all = append(all, entry{e.([]any)[0].(string), fields})
+	}
+	return all
+}
+
+// deliveredIn returns the entries of a reply of XREADGROUP for one stream.
+func deliveredIn(reply any) []entry {
+	if list, _ := reply.([]any); len(list) > 0 {
+		return entriesOf(list[0].([]any)[1])
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package overview
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
+)
+
+// The limits of the lost ranges in a finding. millrace drop-lost lists all.
+const (
+	maxLostStreams = 10
+	maxLostRanges  = 10
+)
+
+func (r *Report) checkColdEntries(n *Node) Finding {
+	cold := &n.ColdEntries
+	if cold.LostEntries == 0 {
+		return when(cold.Damaged > 0, "has corrupt or missing pack files (cold entries)",
+			"Its log lists them. The node is repairing or replacing them; check its disk.")
+	}
+	command := "millrace drop-lost"
+	if !r.Standalone {
+		command += " --addr " + n.Addr
+	}
+	remedy := "Put the files back if you can, or delete these entries for good with " + command + "."
+	switch {
+	case slices.ContainsFunc(cold.Lost, func(l stats.LostRange) bool { return l.InLog }):
+		remedy = "Restart the node soon: its log can still rebuild entries. Delete any that remain lost with " + command + "."
+	case !r.Standalone:
+		remedy = "Start any node that is down: it may have a copy. Otherwise delete these entries for good with " + command + "."
+	}
+	return Finding{
+		Says: "cannot read " + display.Count(int(cold.LostEntries), "entry", "entries") + " in corrupt or missing pack files",
+		More: describeLost(cold) + " Backups, and commands that need them, fail. " + remedy,
+	}
+}
+
+// describeLost returns a sentence for each of the first streams that have lost entries.
+func describeLost(cold *stats.ColdEntries) string {
+	type stream struct {
+		db   int
+		name display.Text
+	}
+	var order []stream
+	ranges, rest := map[stream][]string{}, cold.LostEntries
+	for _, l := range cold.Lost {
+		s := stream{l.Database, l.Stream}
+		if ranges[s] == nil && len(order) < maxLostStreams {
+			order = append(order, s)
+		}
+		if slices.Contains(order, s) && len(ranges[s]) < maxLostRanges {
+			ranges[s] = append(ranges[s], l.IDs())
+			rest -= l.Entries
+		}
+	}
+	var sentences []string
+	for _, s := range order {
+		name := "Stream " + s.name.Short()
+		if s.db != 0 {
+			name += " in database " + display.Number(int64(s.db))
+		}
+		sentences = append(sentences, name+": "+strings.Join(ranges[s], ", ")+".")
+	}
+	if rest > 0 {
+		sentences = append(sentences, "MILLRACE LOST lists the other "+display.Number(int64(rest))+".")
+	}
+	return strings.Join(sentences, " ")
+}

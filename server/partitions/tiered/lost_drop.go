@@ -1,0 +1,144 @@
+package tiered
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/mesh"
+	"github.com/millrace-io/millrace/storage/packs"
+)
+
+// salvageWithin is how long DropLost waits for the leaders to move the intact blocks out of the lost packs.
+const salvageWithin = 30 * time.Second
+
+var (
+	errLossesChanged = errors.New("the lost entries have changed since they were listed: run the command again")
+	errNotSalvaged   = errors.New("the lost entries are deleted, but backups fail until the rest of their packs is rewritten: " +
+		"check millrace health for a full disk or a missing leader")
+)
+
+// Lost verifies the known losses, and lists the entries in them.
+func (p *Packer) Lost() stats.LostList {
+	return stats.NewLostList(p.verifiedSurvey().ranges(math.MaxInt))
+}
+
+func (p *Packer) verifiedSurvey() *survey {
+	p.store.CheckFiles()
+	p.store.recheckLost()
+	return p.survey()
+}
+
+// DropLost deletes the entries that Lost has listed under a digest, and returns that list. It first
+// makes sure that neither the archive nor any of the other nodes has them.
+func (p *Packer) DropLost(ctx context.Context, digest string, others []uint64) (stats.LostList, error) {
+	s := p.verifiedSurvey()
+	list := stats.NewLostList(s.ranges(math.MaxInt))
+	switch {
+	case list.Digest != digest:
+		return stats.LostList{}, errLossesChanged
+	case list.Entries == 0:
+		return list, p.awaitSalvage(ctx)
+	}
+	for record, blocks := range s.blocks {
+		if err := p.store.confirmLost(ctx, record.Key(), blocks, others); err != nil {
+			return stats.LostList{}, fmt.Errorf("nothing was deleted: %w", err)
+		}
+	}
+	if err := p.o.Node.Allows(feature.LostJobs, "MILLRACE LOST DROP"); err != nil {
+		return stats.LostList{}, err
+	}
+	if err := p.drop(ctx, s.runs); err != nil {
+		return stats.LostList{}, err
+	}
+	return list, p.awaitSalvage(ctx)
+}
+
+func (p *Packer) drop(ctx context.Context, runs []lostRun) error {
+	ranges := map[*Replica][]commands.PackRange{}
+	for _, run := range runs {
+		ranges[run.replica] = append(ranges[run.replica], run.PackRange)
+	}
+	for r, all := range ranges {
+		// A level that was just raised takes effect with one entry, and only later ones declare the losses.
+		if err := r.partition.Propose(ctx, &replication.Request{Args: commands.DropLost()}); err != nil {
+			return err
+		}
+		for some := range slices.Chunk(all, commands.MaxPackRanges) {
+			if err := r.partition.Propose(ctx, &replication.Request{Args: commands.DropLost(some...)}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// awaitSalvage blocks until no stream uses a lost pack.
+func (p *Packer) awaitSalvage(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, salvageWithin)
+	defer cancel()
+	for pause := pollBusy; ; pause = min(2*pause, pollSeldom) {
+		s := p.survey()
+		switch {
+		case len(s.runs) > 0:
+			return errors.New("some lost entries remain, because their streams have changed or more damage was found: run the command again")
+		case !s.usesLostPacks():
+			return nil
+		}
+		p.salvage(ctx, s)
+		if !syncx.Sleep(ctx, pause) {
+			return errNotSalvaged
+		}
+	}
+}
+
+// confirmLost returns an error unless some blocks of a pack are known to have no copy.
+func (s *Store) confirmLost(ctx context.Context, k packs.Key, blocks []packs.Range, others []uint64) error {
+	for _, node := range others {
+		reply, err := damagedRanges.Call(ctx, s.peers, node, k)
+		if err != nil {
+			return fmt.Errorf("node %s may have a copy, but cannot be asked (%w): start it, or remove it from the cluster", commands.NodeID(node), err)
+		}
+		var damaged []packs.Range
+		for _, r := range reply.Ranges {
+			damaged = append(damaged, packs.Range{From: int64(r.From), To: int64(r.To)})
+		}
+		if slices.ContainsFunc(blocks, func(b packs.Range) bool { return !overlaps(damaged, b) }) {
+			return fmt.Errorf("node %s can read some of the entries: wait for the repair; if its copy is damaged elsewhere, "+
+				"stop all nodes and run millrace recover with all their data directories", commands.NodeID(node))
+		}
+	}
+	if !s.hasArchive() {
+		return nil
+	}
+	switch _, err := s.fetchArchived(ctx, k); {
+	case err == nil:
+		return errors.New("the archive has a copy: wait for the repair")
+	case !errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("the archive may have a copy, but cannot be read: %w", err)
+	}
+	return nil
+}
+
+func (s *Store) handleDamagedRanges(_ context.Context, _ mesh.Identity, k packs.Key) (reply damageResponse, err error) {
+	if err := s.Flush(); err != nil { // the pack may be only in memory
+		return reply, err
+	}
+	damaged := []packs.Range{{To: math.MaxInt64}}
+	if r := s.files.Find(k); r != nil {
+		damaged, err = r.DamagedRanges()
+	}
+	for _, r := range damaged {
+		reply.Ranges = append(reply.Ranges, damagedRange{uint64(r.From), uint64(r.To)})
+	}
+	return reply, err
+}
