@@ -214,7 +214,8 @@ type Command struct {
 	// Prepare, if non-nil, returns the arguments to log in place of a client's, which it must not modify. It adds what replicas could
 	// not compute deterministically. It runs once, on the node that received the command, and never for a script. now is that node's
 	// clock in Unix ms. Check must accept the result.
-	Prepare func(args [][]byte, now int64) ([][]byte, error)
+	Prepare     func(args [][]byte, now int64) ([][]byte, error)
+	passesFence bool // see checkFence
 	// Repeated, if non-nil, returns the Repetition that would explain a reply, or nil.
 	Repeated func(args [][]byte, reply []byte) *Repetition
 	// FormerCheck keeps replicated scripts deterministic across versions. If the script c must behave as in an older version that

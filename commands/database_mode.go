@@ -26,7 +26,7 @@ var (
 func modeCommands() []*Command {
 	return []*Command{
 		{Name: ModeCheck, Class: Read, Spread: spreadOK, Run: runModeCheck},
-		{Name: ModeSet, Spread: spreadOK, Run: runModeSet},
+		{Name: ModeSet, Spread: spreadOK, passesFence: true, Run: runModeSet},
 	}
 }
 
@@ -48,6 +48,8 @@ func runModeCheck(c *Call) error {
 
 func checkModeChange(c *Call) error {
 	switch {
+	case c.fenced:
+		return ErrBroadcastPending
 	case c.DB.HasTopics():
 		return fmt.Errorf("ERR database %d has a topic, so it cannot become unsharded: use another database", c.DBIndex)
 	case c.DB.Len() > 0 && c.slots != hashslot.All:

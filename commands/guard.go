@@ -14,8 +14,14 @@ func runGuarded(c *Call) error {
 	return runUnlessLost(c)
 }
 
-// guard rejects a command whose router did not know the mode of its database, or a topic among its keys.
+// guard rejects a command whose router did not know the mode of its database, or a topic among its keys. It also
+// rejects writes in a fenced partition.
 func guard(c *Call) error {
+	if c.fenced {
+		if err := checkFence(c); err != nil {
+			return err
+		}
+	}
 	if c.sharding != nil {
 		if err := checkMode(c); err != nil {
 			return err
@@ -30,13 +36,13 @@ func guard(c *Call) error {
 // Misrouted returns the reply with which a whole transaction is rejected because of one of its commands, or nil. It has the same
 // concurrency rules as Read.
 func (m *Machine) Misrouted(r Request) []byte {
-	if r.Command == nil || r.Note == nil && !m.state.HasTopics() && m.state.Sharding() == nil {
+	if r.Command == nil || r.Note == nil && !m.state.HasTopics() && m.state.Sharding() == nil && !m.fenced() {
 		return nil
 	}
 	c := m.readers.Get().(*Call)
 	defer m.readers.Put(c)
 	m.prepare(c, &r, m.time, nil)
-	if err := guard(c); err == ErrTopicUnknown || err == ErrShardMissing || err == ErrModeChanging {
+	if err := guard(c); err == ErrTopicUnknown || err == ErrShardMissing || err == ErrModeChanging || err == ErrBroadcastPending {
 		return AppendError(nil, err)
 	}
 	return nil

@@ -104,7 +104,7 @@ var swapDB = Parsed(Command{
 	// Two swaps that cancel each other out do not abort a transaction that watches a key in either database.
 	Arguments: []Argument{{Name: "index1", Type: "integer"}, {Name: "index2", Type: "integer"}},
 	Arity:     3, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast | CatDangerous,
-	Class: Log, Spread: &Spread{merge: spreadOK.merge, partly: errSwappedPartly},
+	Class: Log, Spread: &Spread{merge: spreadOK.merge, partly: errSwappedPartly, fences: true, check: checkSwapArgs},
 	NeedsTopics: func([][]byte) bool { return true },
 }, parseSwap, runSwapDB, func(c *Call, s swap) bool {
 	return s.i == s.j || !c.hasDB(s.i) || !c.hasDB(s.j)
@@ -125,17 +125,31 @@ func parseSwap(args [][]byte) (s swap, err error) {
 	return s, nil
 }
 
-func runSwapDB(c *Call, s swap) error {
-	if !c.hasDB(s.i) || !c.hasDB(s.j) {
+func checkSwapArgs(c *Call, args [][]byte) error {
+	s, err := parseSwap(args)
+	if err != nil {
+		return err
+	}
+	return checkSwap(c, s)
+}
+
+func checkSwap(c *Call, s swap) error {
+	switch {
+	case !c.hasDB(s.i) || !c.hasDB(s.j):
 		return ErrDBIndex
+	case s.i == s.j:
+		return nil
+	case c.State.DB(s.i).HasTopics() || c.State.DB(s.j).HasTopics():
+		return ErrSwapWithTopic
+	}
+	return checkExchange(c, s.i, s.j)
+}
+
+func runSwapDB(c *Call, s swap) error {
+	if err := checkSwap(c, s); err != nil {
+		return err
 	}
 	if s.i != s.j {
-		if c.State.DB(s.i).HasTopics() || c.State.DB(s.j).HasTopics() {
-			return ErrSwapWithTopic
-		}
-		if err := checkExchange(c, s.i, s.j); err != nil {
-			return err
-		}
 		c.State.Swap(s.i, s.j)
 		c.SignalAll()
 	}

@@ -177,7 +177,7 @@ func (m *Machine) applying(r *Request, out []byte) *Call {
 func (m *Machine) prepare(c *Call, r *Request, now int64, out []byte) {
 	m.reset(c, r, now, out)
 	c.State, c.DB = m.state, m.state.DB(r.DBIndex)
-	c.slots, c.sharding = m.slots, m.state.Sharding()
+	c.slots, c.sharding, c.fenced = m.slots, m.state.Sharding(), m.fenced()
 	c.LeaderSince, c.tenureEnded = m.leaderSince, m.tenureEnded
 	c.Level, c.Limits = m.level, m.limits()
 }

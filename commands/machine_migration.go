@@ -114,6 +114,9 @@ func applyExport(m *Machine, args [][]byte) error {
 			return fmt.Errorf("TRYAGAIN the mode of database %d is changing", db)
 		}
 	}
+	if m.state.Broadcast().Prepared() {
+		return ErrBroadcastPending
+	}
 	left, ok := h.Without(slots)
 	if !ok {
 		return errBatchSlots

@@ -188,14 +188,17 @@ This section applies only with more than one [partition](../run/partitions.md). 
 | commands | behavior across partitions |
 |---|---|
 | DEL, UNLINK, EXISTS, TOUCH, MGET | Supported. Each partition handles its own keys |
-| DBSIZE, KEYS, SCAN, RANDOMKEY, FLUSHALL, FLUSHDB, SWAPDB | Cover all partitions, but not atomically |
+| DBSIZE, KEYS, SCAN, RANDOMKEY | Cover all partitions, but not atomically |
+| FLUSHALL, FLUSHDB, SWAPDB, SCRIPT FLUSH, and commands that change functions | Change all partitions or none, even after a crash |
 | XREAD, XREADGROUP | Supported, with the exceptions below |
 | BLPOP, BRPOP, BLMPOP, BZPOPMIN, BZPOPMAX, BZMPOP | Supported. The elements come from one partition |
 | WATCH, transactions, all other multi-key commands | Fail with ` + "`-CROSSSLOT`" + `, as do transactions with a command that covers all partitions |
 
-Commands that flush, swap or change functions run one at a time, in the same order in all partitions, and first check that every partition accepts writes.
-One that waits 10 seconds for its turn fails with TRYAGAIN. If a partition fails during such a command,
-or during DEL or UNLINK, and others may have changed, the reply is UNCERTAIN.
+Commands that flush, swap or change functions run one at a time, and need every partition to accept writes. One that waits 10 seconds for its turn fails
+with TRYAGAIN. A flush or swap delays all other commands by about four commits, or by 3 seconds if its node crashes. After that, a partition that has not
+learned the outcome rejects writes with TRYAGAIN. Below [level 7](../reference/levels.md#level-7), a failure can leave only some partitions changed.
+
+If a partition fails during such a command, or during DEL or UNLINK, and others may have changed, the reply is UNCERTAIN.
 
 Give related keys the same hash tag, or use an [unsharded database](../run/unsharded.md). Otherwise they share a partition only by chance.
 

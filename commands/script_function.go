@@ -66,7 +66,7 @@ var functionFlush = Command{
 	}}},
 	Arity: -2, Flags: Write | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Level: 2, Class: Log, Spread: spreadFlush,
+	Level: 2, Class: Log, Spread: &Spread{merge: spreadOK.merge, partly: errDeletedPartly},
 	Check: checkFunctionFlush,
 	Run: func(c *Call) error {
 		if err := checkFunctionFlush(c.Args); err != nil {

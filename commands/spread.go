@@ -25,6 +25,10 @@ type Spread struct {
 	mergesUnresolved bool
 	// partly, if non-nil, replaces the error if other partitions may have changed.
 	partly error
+	// fences is set for a command without keys that would undo later writes if a partition ran it late.
+	fences bool
+	// check, if non-nil, returns the error with which such a command would fail in only some partitions.
+	check func(c *Call, args [][]byte) error
 	// alreadyDone, if non-nil, is the error of a partition that an earlier attempt has changed. It is the reply only if all return it.
 	alreadyDone error
 	// rounds, if non-nil, makes the command run in two phases (see Rounds): all partitions are probed before any of them is modified.
@@ -63,6 +67,9 @@ func (s *Spread) Split(args [][]byte, all []Key, some []int) [][]byte {
 
 // Destructive reports whether the command deletes or replaces data, so that it should run in all of its partitions or in none.
 func (s *Spread) Destructive() bool { return s.partly != nil }
+
+// Fences reports whether a partition must reject writes between preparing the command and running it.
+func (s *Spread) Fences() bool { return s.fences }
 
 // Merge merges the replies of the partitions into one. If any of them is an error, the first error is
 // the reply, or UNCERTAIN if a destructive command may have had an effect.
@@ -115,7 +122,7 @@ var (
 	spreadDelete = &Spread{split: splitKeys, merge: mergeDeleted, mergesUnresolved: true, partly: errDeletedPartly}
 	spreadCount  = &Spread{merge: mergeSum}
 	spreadOK     = &Spread{merge: func(m *merging, out []byte) []byte { return append(out, m.parts[0].Reply...) }}
-	spreadFlush  = &Spread{merge: spreadOK.merge, partly: errDeletedPartly}
+	spreadFlush  = &Spread{merge: spreadOK.merge, partly: errDeletedPartly, fences: true}
 	spreadLoad   = &Spread{merge: spreadOK.merge, partly: errLoadedPartly}
 	spreadNames  = &Spread{merge: mergeLists}
 	spreadAny    = &Spread{merge: mergeAny}

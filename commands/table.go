@@ -41,7 +41,7 @@ func NewTableOf(list []*Command) *Table {
 			c.implied = t.Lookup([]byte(c.implies))
 		}
 	}
-	t.routed = slices.Concat(definitionCommands(t), shardCommands(), spanCommands(), modeCommands())
+	t.routed = slices.Concat(definitionCommands(t), shardCommands(), spanCommands(), modeCommands(), broadcastCommands())
 	return t
 }
 

@@ -47,6 +47,7 @@ func (n *Node) runComponents(ctx, lifetime context.Context, ready func(addr stri
 		wg.Wait()
 		return n.life.cause(starting, errors.Join(n.passBoot(err), n.partitions.Stop()))
 	}
+	n.partitions.Broadcasts.AwaitRecovery(starting)
 	n.runStarted(runCtx, &wg)
 	defer n.backups.EndAll()
 

@@ -21,6 +21,7 @@ func (s *Set) openRouter() {
 		return commands.CursorsAt(lowest, s.o.Cluster == nil)
 	}}
 	o.Modes = routing.Modes{Current: &s.Modes.routed}
+	o.TwoPhase = twoPhase{s.Broadcasts, s}
 	s.CrossSlotUse.Modes = o.Modes
 	if s.o.Cluster != nil {
 		o.Routes, o.Full, o.Rounds = s.Layout.routes, &s.Layout.refusing, s.rounds
@@ -28,13 +29,17 @@ func (s *Set) openRouter() {
 		o.HasLeader = topicsNode{s}.HasLeader
 		o.Lock = broadcastlock.New(s.o.RPC, s.o.Cluster.UpNodes).Acquire
 		s.ClusterRouter = routing.NewClusterRouter(o)
+		s.broadcaster.Broadcaster = s.ClusterRouter
 		s.Router = topics.NewRouter(s.ClusterRouter, s.o.Table, topicsNode{s})
 		return
 	}
 	for _, pt := range s.All() {
 		o.Partitions = append(o.Partitions, pt.Partition)
 	}
-	s.Router = topics.NewRouter(routing.New(o), s.o.Table, topicsNode{s})
+	o.Lock = localLock()
+	router := routing.New(o)
+	s.broadcaster.Broadcaster, _ = router.(routing.Broadcaster)
+	s.Router = topics.NewRouter(router, s.o.Table, topicsNode{s})
 }
 
 // backlog is the size of all requests that wait to be proposed.
@@ -69,7 +74,7 @@ func (s *Set) flush() {
 // AfterAll calls done once all previously submitted requests have their replies. It detects this by submitting an empty transaction to
 // each partition.
 func (s *Set) AfterAll(done func()) {
-	if s.ClusterRouter != nil && s.ClusterRouter.Broadcasting() {
+	if router := s.broadcaster.Broadcaster; router != nil && router.Broadcasting() && !s.Broadcasts.Stopped() {
 		time.AfterFunc(time.Millisecond, func() { s.AfterAll(done) })
 		return
 	}

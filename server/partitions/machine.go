@@ -46,6 +46,7 @@ func (s *stateMachine) recordSize(bytes int64) {
 	}
 	s.memory.Counted()
 	s.set.Modes.update(s.pt)
+	s.set.noteBroadcast(s.pt)
 	if s.Commands.State().HasTopics() {
 		s.set.Router.Notify()
 	}

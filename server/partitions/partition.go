@@ -37,6 +37,7 @@ type Partition struct {
 	store         *snapshot.Store
 	ownership     atomic.Pointer[keyspace.Ownership] // the slots that the state owns, as of the last command
 	sharding      atomic.Pointer[keyspace.Sharding]
+	broadcast     atomic.Pointer[keyspace.Broadcast]
 	snapshots     *raftstore.Snapshots
 	watcher       watcher
 	dataset       atomic.Int64 // size of the state, as of the last entry

@@ -24,6 +24,7 @@ import (
 	"github.com/millrace-io/millrace/server/partitions/fsm"
 	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/broadcast"
 	"github.com/millrace-io/millrace/server/routing/forward"
 	"github.com/millrace-io/millrace/server/routing/topics"
 )
@@ -85,18 +86,20 @@ type Set struct {
 	Follower      *Follower
 	Settings      *Settings
 	Modes         *Modes
+	Broadcasts    *broadcast.Coordinator
 	Stats         *Stats
 	Snapshotter   *Snapshotter
 	Packer        *tiered.Packer
 	Router        *topics.Router        // routes requests to their partitions
 	ClusterRouter routing.ClusterRouter // below Router in a cluster; nil on a standalone node
 
-	all       atomic.Pointer[[]*Partition] // see All
-	cuts      *replication.Cuts            // brings the partitions of a cluster node to a consistent cut
-	rounds    *replication.Rounds          // nil on a standalone node
-	space     *spaceGuard
-	batches   fsm.BatchStore
-	resharded atomic.Bool // the node's partitions have changed since its data directory was created
+	all         atomic.Pointer[[]*Partition] // see All
+	cuts        *replication.Cuts            // brings the partitions of a cluster node to a consistent cut
+	rounds      *replication.Rounds          // nil on a standalone node
+	broadcaster broadcastNode
+	space       *spaceGuard
+	batches     fsm.BatchStore
+	resharded   atomic.Bool // the node's partitions have changed since its data directory was created
 
 	archiveLags atomic.Bool // log segments are retained only because they are not archived
 	resting     atomic.Bool // a replica is stopped but will be reopened, so its log and packs must be kept
@@ -122,6 +125,8 @@ func Open(o Options) (*Set, error) {
 	s.Follower = &Follower{set: s, applying: syncx.NewMutex()}
 	s.Stats, s.Settings, s.Layout = &Stats{s}, &Settings{set: s}, &Layout{set: s}
 	s.Modes = newModes(s)
+	s.broadcaster.set = s
+	s.Broadcasts = broadcast.New(&s.broadcaster, o.Table, o.RPC, o.Logger)
 	s.space = newSpaceGuard(s)
 	s.resharded.Store(o.Disk.Resharded())
 	s.follows.Store(o.Follows != nil)
@@ -225,6 +230,7 @@ func (s *Set) Run(ctx context.Context, wg *sync.WaitGroup) {
 	wg.Go(func() { s.Router.Run(ctx) })
 	wg.Go(func() { s.space.run(ctx) })
 	wg.Go(func() { s.Modes.coordinator.Run(ctx) })
+	wg.Go(func() { s.Broadcasts.Run(ctx) })
 	if s.Solo != nil {
 		wg.Go(func() { s.Solo.Run(ctx) })
 	} else {

@@ -103,12 +103,12 @@ func (t *table) hasVersion(id replication.PartitionID, version uint64) bool {
 	return p == nil || p.Version >= version
 }
 
-// Broadcasting implements ClusterRouter.
+// Broadcasting implements Broadcaster.
 func (r *slotRouter) Broadcasting() bool {
 	b := &r.broadcasts
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.running+len(b.parked) > 0 && r.running.Err() == nil
+	return (b.running+len(b.parked) > 0 || r.gate.closed.Load()) && r.running.Err() == nil
 }
 
 // AwaitVersion implements ClusterRouter.

@@ -32,7 +32,8 @@ type everywhere struct {
 	parked time.Time // when it was queued to wait for a slot migration; see broadcasts
 	// once is set for a read that later commands of its connection do not wait for. It is never
 	// repeated, because it would then see their effects.
-	once bool
+	once     bool
+	twoPhase bool // Options.TwoPhase runs it
 
 	now    *round
 	ran    []commands.SpreadPart // the replies so far
@@ -45,7 +46,7 @@ func (e *everywhere) changes() bool { return e.r.Kind == replication.Change }
 
 // addTo implements way.
 func (e *everywhere) addTo(b *bins) {
-	b.ordered = b.ordered || e.router.Routes == nil && e.changes()
+	b.ordered = b.ordered || e.router.Routes == nil && e.changes() && !e.twoPhase
 	if e.once {
 		e.router.broadcasts.reading.Add(1)
 	}
@@ -57,13 +58,13 @@ func (e *everywhere) addTo(b *bins) {
 // firstRound returns the round that begins the request. In a cluster, partitions fail independently, so
 // each must commit an empty transaction before any runs a destructive command.
 func (e *everywhere) firstRound() *round {
-	if e.router.Routes == nil || !e.of.Destructive() {
+	if !e.twoPhase && (e.router.Routes == nil || !e.of.Destructive()) {
 		return e.roundIn(e.all())
 	}
 	e.now = newRound(e.router, nil, e.probed)
 	e.now.whole = true
 	for _, p := range e.all() {
-		e.now.add(replication.Request{Exec: []*replication.Request{}, Proto: e.r.Proto}, p, nil)
+		e.now.add(replication.Request{Exec: []*replication.Request{}, Proto: e.r.Proto, Pipeline: e.r.Pipeline}, p, nil)
 	}
 	return e.now
 }
@@ -92,6 +93,14 @@ func (e *everywhere) runLocked() {
 	unlock, err := e.router.Lock(ctx)
 	if err != nil {
 		e.reply(replication.NotRun, wire.AppendError(nil, errLocked.Error()))
+		return
+	}
+	if e.twoPhase {
+		a, ok := e.router.TwoPhase.Execute(e.r)
+		unlock()
+		if ok {
+			e.reply(a.Outcome, a.Reply)
+		}
 		return
 	}
 	e.merged = make(chan answer, 1)

@@ -78,12 +78,14 @@ func (r *round) addTo(b *bins) {
 }
 
 // submit submits all parts.
-func (r *round) submit() {
+func (r *round) submit() { r.router.Submit(r.requests()) }
+
+func (r *round) requests() []*replication.Request {
 	reqs := make([]*replication.Request, len(r.parts))
 	for i, p := range r.parts {
 		reqs[i] = &p.req
 	}
-	r.router.Submit(reqs)
+	return reqs
 }
 
 // Fill implements replication.Replier.

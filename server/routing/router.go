@@ -32,12 +32,14 @@ type Options struct {
 	Moving func() []hashslot.Range
 	// HasLeader reports whether this node knows a leader of a partition. It is nil on a standalone node.
 	HasLeader func(replication.PartitionID) bool
-	// Lock acquires the cluster's lock for destructive commands in all partitions. It is nil on a standalone node.
-	Lock   func(context.Context) (unlock func() (held bool), err error)
-	Flush  func()              // called after the router has filled replies
-	Solo   *replication.Solo   // runs all partitions of a standalone node; nil in a cluster
-	Rounds *replication.Rounds // makes the partitions of a cluster node propose together; nil on a standalone node
-	IsFull func() bool         // reports whether client connections must be paused for backpressure
+	// Lock acquires the lock for destructive commands in all partitions.
+	Lock func(context.Context) (unlock func() (held bool), err error)
+	// TwoPhase runs such commands in all partitions or in none. It may be nil.
+	TwoPhase TwoPhase
+	Flush    func()              // called after the router has filled replies
+	Solo     *replication.Solo   // runs all partitions of a standalone node; nil in a cluster
+	Rounds   *replication.Rounds // makes the partitions of a cluster node propose together; nil on a standalone node
+	IsFull   func() bool         // reports whether client connections must be paused for backpressure
 	// Prefetch makes a request wait for the cold entries that it needs, by setting its Load and Holds. It is called before each
 	// request is routed, while HasPacks is true. Both fields may be nil.
 	HasPacks *atomic.Bool
@@ -48,6 +50,29 @@ type Options struct {
 	CrossSlotUse *CrossSlotUse
 	Cursors      func() keyspace.Cursors // returns the cursor format for SCAN
 	Modes
+}
+
+// TwoPhase is the coordinator of package broadcast.
+type TwoPhase interface {
+	// Available reports whether the feature level allows Execute.
+	Available() bool
+	// Execute runs a request while the caller holds Options.Lock. It returns false if the node stops first.
+	Execute(*replication.Request) (Answer, bool)
+}
+
+// Broadcaster is what that coordinator needs from a router with several partitions.
+type Broadcaster interface {
+	// Pause holds back the requests that are submitted until Resume.
+	Pause()
+	Resume()
+	// Drain blocks until the requests before the pause have their replies, or ctx ends.
+	Drain(ctx context.Context)
+	// RunEverywhere runs an idempotent request in all partitions that have slots, despite a pause. It
+	// repeats the request if a route has changed, and returns all answers. One is Dropped if ctx ends first.
+	RunEverywhere(context.Context, *replication.Request) []Answer
+	// Broadcasting reports whether a write to all partitions has no reply yet, or the router is paused.
+	// Requests may then be in no partition's queue.
+	Broadcasting() bool
 }
 
 // Modes points to the current modes of the databases. With the zero value, all databases are sharded.
@@ -81,6 +106,7 @@ type Router interface {
 // ClusterRouter is the Router of a cluster, in which slots migrate and partitions are added and removed.
 type ClusterRouter interface {
 	Router
+	Broadcaster
 	// Run keeps the routing table in sync with Options.Routes until ctx ends. Refresh triggers an update.
 	Run(ctx context.Context)
 	Refresh()
@@ -92,8 +118,6 @@ type ClusterRouter interface {
 	InTransit() time.Duration
 	// Rerouting returns how long the requests for some slots have been held back for any reason, or 0.
 	Rerouting() time.Duration
-	// Broadcasting reports whether a write to all partitions has no reply yet. It may be in no partition's queue.
-	Broadcasting() bool
 	// AwaitVersion blocks until the router uses the given version of a partition's slots, or a later one.
 	AwaitVersion(ctx context.Context, id replication.PartitionID, version uint64) error
 	// PauseBroadcasts is like AwaitVersion, but also waits until no write to all partitions is running. It then holds back such writes until

@@ -22,6 +22,7 @@ type slotRouter struct {
 	waiting    waitingSpreads
 	broadcasts broadcasts
 	straddlers straddlers
+	gate       gate
 	wake       syncx.Signal    // wakes Run
 	running    context.Context // ends with Run
 	stop       context.CancelFunc
@@ -135,7 +136,12 @@ func (r *slotRouter) route(t *table, q *replication.Request) error {
 	case cmd.ScansSlots():
 		return r.routeScan(t, q)
 	case cmd.Spread != nil:
-		q.RouteState = &everywhere{router: r, r: q, of: cmd.Spread, once: r.Routes != nil && q.Followed && !q.Holds}
+		e := &everywhere{router: r, r: q, of: cmd.Spread, twoPhase: cmd.Spread.Destructive() && r.TwoPhase != nil && r.TwoPhase.Available()}
+		if e.twoPhase && r.Routes == nil { // a cluster has set this before
+			q.Holds = true
+		}
+		e.once = r.Routes != nil && q.Followed && !q.Holds
+		q.RouteState = e
 	}
 	return nil // it has no keys, so any partition can answer with its error
 }
@@ -253,7 +259,7 @@ func sameRoute(qs []*replication.Request) (p *route, n int) {
 
 // ReadNow implements resp.Router. A spread request must be submitted.
 func (r *slotRouter) ReadNow(qs []*replication.Request) (taken int, later bool) {
-	for taken < len(qs) {
+	for taken < len(qs) && !r.gate.closed.Load() {
 		p, n := sameRoute(qs[taken:])
 		if p == nil {
 			break
@@ -269,10 +275,10 @@ func (r *slotRouter) ReadNow(qs []*replication.Request) (taken int, later bool) 
 }
 
 // Submit implements resp.Router.
-func (r *slotRouter) Submit(qs []*replication.Request) { r.distribute(qs, Partition.Submit) }
+func (r *slotRouter) Submit(qs []*replication.Request) { r.pass(qs, Partition.Submit) }
 
 // Queue implements resp.Router.
-func (r *slotRouter) Queue(qs []*replication.Request) { r.distribute(qs, Partition.Queue) }
+func (r *slotRouter) Queue(qs []*replication.Request) { r.pass(qs, Partition.Queue) }
 
 // Help implements resp.Router. On a standalone node it lets the calling goroutine process the queued requests. Each partition makes
 // one log entry of its requests, and these entries share a write and a sync. In a cluster it starts the next round.

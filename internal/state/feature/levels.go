@@ -97,6 +97,7 @@ const (
 	JobRecords      = 6 // Work queues record the errors, progress and outcomes of jobs, and jobs can be canceled.
 	ColdTrimmed     = 6 // A shard records the last cold entry that it has trimmed, not the ID below the next entry.
 
-	Sequences = 7 // A logged transaction can end before a command that would block, and can depend on the previous one.
-	LostJobs  = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
+	Sequences        = 7 // A logged transaction can end before a command that would block, and can depend on the previous one.
+	AtomicBroadcasts = 7 // A command that flushes, swaps or changes functions runs in all partitions or in none.
+	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 )

@@ -85,7 +85,7 @@ func TestRestoreRefusesDamage(t *testing.T) {
 		{"chunk before the first key", insert(1, chunk, 0), "not expected"},
 		{"unknown kind", insert(1, 77), "section 1 (unknown): kind 77"},
 		{"empty header", put(header), "malformed"},
-		{"newer format", put(header, 8, 1, 4, 0, 0, 2, 2), "format version 8"},
+		{"newer format", put(header, 9, 1, 4, 0, 0, 2, 2), "format version 9"},
 		{"users are missing", put(header, 3, 16, 4, 0, 0, 2, 2), "users"},
 		{"users not announced", insert(1, users, 3, 1, 'a', 'b'), "users"},
 		{"user without rules", insert(1, users, 2, 1, 'a'), "malformed"},

@@ -35,13 +35,14 @@
 // A snapshot is a sequence of sections. Integers are varints; s marks signed ones:
 //
 //	header  version (byte: 2, or 3 when there are users, scripts or libraries, or 4 when there are packs, or 5 when there are
-//	        topics, or 6 when there are shared packs, or 7 when there are modes), number of databases,
+//	        topics, or 6 when there are shared packs, or 7 when there are modes, or 8 when there is a Broadcast), number of databases,
 //	        number of settings (4), then
 //	        stream-node-max-bytes s, stream-node-max-entries s,
 //	        stream-idmp-duration s, stream-idmp-maxsize s
 //	holding  once the partition has taken part in a slot migration: first slot, end, version, group, the exported
 //	        batch (operation, version), its time, the imported batch (operation, version), its log index, the closed operation
 //	modes   for each database whose Mode is not zero: number, version, unsharded (byte, 0 or 1)
+//	broadcast  number, committed number; while a command is prepared: database, fence (byte, 0 or 1), length-prefixed arguments
 //	users   length-prefixed users in order of name, each: length of the
 //	        name, name, rules; about 256 KiB per section
 //	scripts  length-prefixed scripts in order of hash, each: log index of the last

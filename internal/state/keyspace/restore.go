@@ -49,6 +49,7 @@ type restorer struct {
 	topics   bool          // the header declares topics; packs may or may not be present
 	blocks   bool          // the header declares shared packs; topics may or may not be present
 	hasModes bool          // the header declares modes; shared packs may or may not be present
+	twoPhase bool          // the header declares a Broadcast; modes may or may not be present
 	table    streams.PackTable
 	sections uint64 // read so far
 	keys     uint64
@@ -88,6 +89,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return rs.ownership(body)
 	case sectionModes:
 		return rs.modes(body)
+	case sectionBroadcast:
+		return rs.broadcast(body)
 	case sectionUsers:
 		return eachPart(body, rs.named(&rs.st.users))
 	case sectionScripts:
@@ -133,7 +136,7 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 func (rs *restorer) header(body []byte) error {
 	d := decode.Reader{Rest: body}
 	version := d.Byte()
-	if (version < formatWithoutIDMP || version > formatWithModes) && !d.Failed {
+	if (version < formatWithoutIDMP || version > formatWithBroadcast) && !d.Failed {
 		return fmt.Errorf("format version %d", version)
 	}
 	databases := d.Uvarint()
@@ -154,6 +157,7 @@ func (rs *restorer) header(body []byte) error {
 	}
 	rs.st, rs.more, rs.packs = New(int(databases)), version >= formatWithMore, version >= formatWithPacks
 	rs.topics, rs.blocks, rs.hasModes = version >= formatWithTopics, version >= formatWithBlocks, version >= formatWithModes
+	rs.twoPhase = version >= formatWithBroadcast
 	rs.st.settings = settings
 	return nil
 }
@@ -254,7 +258,9 @@ func (rs *restorer) end(body []byte) error {
 	switch {
 	case !d.Done():
 		return errMalformed
-	case rs.hasModes != (rs.st.sharding != nil):
+	case rs.twoPhase != (rs.st.broadcast != nil):
+		return errors.New("the broadcast section does not match the format version")
+	case !rs.twoPhase && rs.hasModes != (rs.st.sharding != nil):
 		return errors.New("database modes do not match the format version")
 	case !rs.hasModes && rs.blocks != (rs.st.sums.Blocks > 0):
 		return errors.New("shared packs do not match the format version")

@@ -36,23 +36,25 @@ const (
 	sectionTopic
 	sectionShard
 	sectionModes
+	sectionBroadcast
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes"}
-	if kind < sectionHeader || kind > sectionModes {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast"}
+	if kind < sectionHeader || kind > sectionBroadcast {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]
 }
 
 const (
-	formatVersion     = 2
-	formatWithMore    = 3         // written when there are users, scripts or libraries
-	formatWithPacks   = 4         // written when there are packs
-	formatWithTopics  = 5         // written when there are topics
-	formatWithBlocks  = 6         // written when there are shared packs
-	formatWithModes   = 7         // written when the mode of a database is not zero
-	formatWithoutIDMP = 1         // read, but not written
-	gatherBytes       = 256 << 10 // approximate size up to which chunks and blocks share a section
+	formatVersion       = 2
+	formatWithMore      = 3         // written when there are users, scripts or libraries
+	formatWithPacks     = 4         // written when there are packs
+	formatWithTopics    = 5         // written when there are topics
+	formatWithBlocks    = 6         // written when there are shared packs
+	formatWithModes     = 7         // written when the mode of a database is not zero
+	formatWithBroadcast = 8         // written after the first two-phase commit of a command for all partitions
+	formatWithoutIDMP   = 1         // read, but not written
+	gatherBytes         = 256 << 10 // approximate size up to which chunks and blocks share a section
 )

@@ -49,6 +49,11 @@ func (v *View) write(w SectionWriter, now int64) error {
 			return err
 		}
 	}
+	if v.broadcast != nil {
+		if err := s.section(sectionBroadcast, v.broadcast.appendTo(nil)); err != nil {
+			return err
+		}
+	}
 	if err := s.writeNamed(sectionUsers, v.users); err != nil {
 		return err
 	}
@@ -83,6 +88,9 @@ func (v *View) appendHeader(b []byte) []byte {
 	}
 	if v.sharding != nil {
 		version = formatWithModes
+	}
+	if v.broadcast != nil {
+		version = formatWithBroadcast
 	}
 	b = append(b, version)
 	b = binary.AppendUvarint(b, uint64(len(v.dbs)))

@@ -20,6 +20,7 @@ type State struct {
 	dbs                       []*DB
 	settings                  Settings
 	ownership                 Ownership
+	broadcast                 *Broadcast
 	users                     userTree
 	scripts                   scriptTree
 	libraries                 *Libraries

@@ -8,6 +8,7 @@ type View struct {
 	dbs       []*DB
 	settings  Settings
 	ownership Ownership
+	broadcast *Broadcast
 	users     *userTree
 	scripts   *scriptTree
 	libraries *Libraries
@@ -43,7 +44,7 @@ func (st *State) View() *View {
 	st.epoch++
 	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, ownership: st.ownership, users: trees.CopyMap(&st.users), scripts: trees.CopyMap(&st.scripts), libraries: st.libraries, packs: st.sums.Packs > 0}
 	v.blocks, v.sharding = st.sums.Blocks > 0, st.sharding
-	v.topicClock = st.topicClock
+	v.topicClock, v.broadcast = st.topicClock, st.broadcast
 	if st.generation == nil {
 		st.generation = new(Generation)
 	}

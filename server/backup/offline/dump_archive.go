@@ -40,6 +40,9 @@ func (d *DumpFilter) matches(r *entry.Request) bool {
 	if len(r.Args) > 1 && slices.Contains([]string{commands.TopicChange, commands.TopicDelete}, string(r.Args[0])) {
 		return glob.Match(d.Match, string(r.Args[1]))
 	}
+	if prepared := commands.PreparedBy(r.Args); prepared != nil {
+		return d.matches(&entry.Request{Args: prepared})
+	}
 	cmd, err := d.Table.Find(r.Args)
 	if r.Internal || err != nil {
 		return false

@@ -56,7 +56,9 @@ func (r *recoverer) redistribute(ctx context.Context, to *newDir, made *Recovery
 	}
 	var owners slotOwners
 	var last replication.Head
+	var committed uint64
 	for i, p := range all {
+		completeBroadcast(p.Commands.State(), &committed)
 		made.add(p, found[i])
 		last = last.Later(found[i].Head)
 		owners.claim(p.Commands.State(), p.Commands.Ownership())

@@ -7,6 +7,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
@@ -60,9 +62,11 @@ type readOptions struct {
 	// load receives the other sections and returns the state that they encode. If load is nil, they are restored in memory only.
 	load func(partition int, index uint64, r replication.SectionReader) (*keyspace.State, error)
 	use  func(*keyspace.State) error // receives the state with its packs; may be nil
+
+	committed uint64 // see completeBroadcast
 }
 
-func (opts readOptions) partition(number int, index uint64, from *backup.Reader) (state *keyspace.State, err error) {
+func (opts *readOptions) partition(number int, index uint64, from *backup.Reader) (state *keyspace.State, err error) {
 	r := keyspace.Postpone(opts.packs.Without(from, backup.KindPack), opts.ttlShift.Milliseconds())
 	if opts.load == nil {
 		state, err = fsm.StateIn(r)
@@ -75,10 +79,23 @@ func (opts readOptions) partition(number int, index uint64, from *backup.Reader)
 			err = fmt.Errorf("%w: cold entries of a stream are missing", backup.ErrDamaged)
 		}
 	}
+	if err == nil {
+		completeBroadcast(state, &opts.committed)
+	}
 	if err == nil && opts.use != nil {
 		err = opts.use(state)
 	}
 	return state, err
+}
+
+// completeBroadcast runs a command for all partitions that an earlier state has committed, and this one has only
+// prepared. It must be called for each state, starting with that of partition 0.
+func completeBroadcast(state *keyspace.State, committed *uint64) {
+	b := state.Broadcast().Value()
+	*committed = max(*committed, b.Committed)
+	if b.Prepared() {
+		commands.CompleteBroadcast(control.NewTable(), state, *committed)
+	}
 }
 
 func readBackup(from io.Reader, opts readOptions) (*BackupContent, error) {
