@@ -193,6 +193,9 @@ func WithCode(err error) error {
 	if errors.Is(err, streams.ErrTransient) {
 		return errors.New("TRYAGAIN " + err.Error())
 	}
+	if errors.As(err, new(*streams.PackError)) && !errors.Is(err, errLost) { // a logged script may store the text of errLost
+		return errors.New("ERR " + err.Error() + "; run millrace health")
+	}
 	return errors.New("ERR " + err.Error())
 }
 

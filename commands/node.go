@@ -88,8 +88,8 @@ type Operator interface {
 	SyncClock(dryRun bool) ([]stats.ClockStep, error)
 	// Compact erases the deleted stream entries from the pack files, snapshots and logs of all nodes.
 	Compact() error
-	// LostEntries returns the reply of MILLRACE LOST, and DropLost deletes the entries of the reply with that digest. Both block.
-	LostEntries() ([]byte, error)
+	// LostEntries returns the reply of MILLRACE LOST [VERIFY], and DropLost deletes the entries of the reply with that digest. Both block.
+	LostEntries(verify bool) ([]byte, error)
 	DropLost(digest string) (entries uint64, err error)
 	// Modes returns the modes of the databases.
 	Modes() Modes

@@ -30,6 +30,12 @@ func (ap *applier) quarantined() bool {
 	return ap.p.skipper.voting() || slices.ContainsFunc(ap.p.group.committed(), func(m Member) bool { return m.Node != ap.p.Origin.Node })
 }
 
+// AwaitsFiles reports whether the replica has halted on unreadable files, and no leader has taken a snapshot for it.
+func (p *Partition) AwaitsFiles() bool {
+	q := &p.comparison.quarantine
+	return q.broken.Load() && q.taken.Load() < q.needs.Load()
+}
+
 // awaitSnapshotLocked arranges for a halted replica's state to be replaced by a snapshot from the leader that includes the entry at
 // index.
 func (ap *applier) awaitSnapshotLocked(index uint64) {

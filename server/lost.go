@@ -7,7 +7,17 @@ import (
 )
 
 // LostEntries implements commands.Operator.
-func (no node) LostEntries() ([]byte, error) { return json.Marshal(no.n.partitions.Packer.Lost()) }
+func (no node) LostEntries(verify bool) ([]byte, error) {
+	packer := no.n.partitions.Packer
+	if verify {
+		ctx, cancel := no.n.life.untilStopped(context.Background())
+		defer cancel()
+		if packer.VerifyAll(ctx) != nil {
+			return nil, errors.New("the node is stopping")
+		}
+	}
+	return json.Marshal(packer.Lost())
+}
 
 // DropLost implements commands.Operator.
 func (no node) DropLost(digest string) (entries uint64, err error) {

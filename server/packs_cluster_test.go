@@ -371,6 +371,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 			t.Fatal("a node serves clients though its replica has halted")
 		default:
 		}
+		waittest.Until(t, "health names the cause", func() bool { return strings.Contains(p.collector.Health.Writes().Do, "millrace recover") })
 	}
 	damage(t, c.mem, c.files(0)[0], inFirstBlock) // as it was
 	c.launch(0)

@@ -17,21 +17,26 @@ import (
 func newDropLost() *cobra.Command {
 	own := newFlagGroup("Deletion")
 	yes := own.Flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	known := own.Flags.Bool("known", false, "delete only the entries that the node has already found lost, without reading all pack files")
 	cmd := clusterCommand(&cobra.Command{
 		Use:   "drop-lost",
 		Short: "Delete the cold entries that damaged pack files have made unreadable",
-		Long: "List the entries that a running node cannot read and has found no copy of, and delete them after confirmation.\n" +
+		Long: "Read all pack files of a running node, list the entries that have no intact copy, and delete them after confirmation.\n" +
 			"No other entry is deleted, and no consumer group moves. Afterwards reads, trimming and backups work again.\n" +
 			"In a cluster, all nodes must be up. See \"Damaged cold entries\" in the manual.",
 		Example: "  millrace drop-lost",
 		Args:    noArgs,
-	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error { return dropLost(c, cmd, *yes) }, own)
+	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error { return dropLost(c, cmd, *yes, *known) }, own)
 	setDefaultWait(cmd, "10m")
 	return cmd
 }
 
-func dropLost(c *redisconn.Conn, cmd *cobra.Command, yes bool) error {
-	reply, err := callBytes(c, "lost")
+func dropLost(c *redisconn.Conn, cmd *cobra.Command, yes, known bool) error {
+	var options []string
+	if !known {
+		options = append(options, "verify")
+	}
+	reply, err := callBytes(c, "lost", options...)
 	if err != nil {
 		return err
 	}
@@ -48,11 +53,10 @@ func dropLost(c *redisconn.Conn, cmd *cobra.Command, yes bool) error {
 		fmt.Fprintf(out, "lost: %s of stream %q in database %d\n", r.IDs(), string(r.Stream), r.Database)
 	}
 	entries := display.Count(int(lost.Entries), "entry", "entries")
-	effect := "deletes " + entries + " for good"
 	if slices.ContainsFunc(lost.Ranges, func(r stats.LostRange) bool { return r.InLog }) {
-		effect += ", although a restart of the node would rebuild some or all from its log"
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: a restart of the node would rebuild some or all of these entries from its log")
 	}
-	if err := confirmEffect(cmd, yes, effect+levelEffect(c, cmd, feature.LostJobs)); err != nil {
+	if err := confirmEffect(cmd, yes, "deletes "+entries+" for good"+levelEffect(c, cmd, feature.LostJobs)); err != nil {
 		return err
 	}
 	return manage(c, cmd, "deleted "+entries, "lost", "drop", lost.Digest)

@@ -115,7 +115,7 @@ func (n *coreNode) SyncClock(bool) ([]stats.ClockStep, error) { return nil, nil 
 func (n *coreNode) Compact() error { return nil }
 
 // LostEntries implements commands.Operator.
-func (n *coreNode) LostEntries() ([]byte, error) { return json.Marshal(stats.NewLostList(nil)) }
+func (n *coreNode) LostEntries(bool) ([]byte, error) { return json.Marshal(stats.NewLostList(nil)) }
 
 // DropLost implements commands.Operator.
 func (n *coreNode) DropLost(string) (uint64, error) { return 0, nil }

@@ -5,25 +5,28 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// MILLRACE LOST [DROP digest]: lists or deletes the cold entries that have no intact copy.
+// MILLRACE LOST [VERIFY | DROP digest]: lists or deletes the cold entries that have no intact copy.
 var millraceLost = Command{
-	Name: "lost", Syntax: "MILLRACE LOST [DROP digest]",
+	Name: "lost", Syntax: "MILLRACE LOST [VERIFY | DROP digest]",
 	Summary: "Returns the cold entries that this node cannot read, as JSON, or deletes them.",
 	Since:   "0.7.0", Group: "cluster", Complexity: "O(N) where N is the number of keys and blocks of cold entries",
-	Differences: "`DROP` takes the `digest` of that list, and fails if the list has changed. It returns the number of deleted entries, and needs " +
+	Differences: "`VERIFY` first reads all pack files; otherwise the list has only the damage found so far. " +
+		"`DROP` takes the `digest` of that list, and fails if the list has changed. It returns the number of deleted entries, and needs " +
 		"feature level 7: see [Damaged cold entries](../run/damage.md).",
-	Arguments: []Argument{{Name: "digest", Type: "string", Token: "DROP", Optional: true}},
-	Arity:     -2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
+	Arguments: []Argument{{Name: "action", Type: "oneof", Optional: true, Args: []Argument{
+		{Name: "verify", Type: "pure-token", Token: "VERIFY"}, {Name: "digest", Type: "string", Token: "DROP"},
+	}}},
+	Arity: -2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: serveLost,
 }
 
 func serveLost(c *ServeCall) error {
-	node := c.Node
+	node, verify := c.Node, len(c.Args) == 3 && commands.EqualFold(c.Args[2], "verify")
 	switch {
-	case len(c.Args) == 2:
+	case len(c.Args) == 2 || verify:
 		c.Background(func() ([]byte, error) {
-			list, err := node.LostEntries()
+			list, err := node.LostEntries(verify)
 			if err != nil {
 				return nil, commands.WithCode(err)
 			}

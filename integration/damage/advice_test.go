@@ -259,6 +259,19 @@ func TestDropDeletesExactlyTheLostEntries(t *testing.T) {
 	}
 }
 
+func TestVerifyFindsTheDamageInAllFiles(t *testing.T) {
+	inBubble(t, "two files", nil, func(t *testing.T, s *site) {
+		for _, path := range s.packFiles() {
+			s.flipBit(path, inEarlyBlock)
+		}
+		s.run("MILLRACE LOST VERIFY")
+		if dropped := s.dropLost(); len(dropped.Ranges) != 2 {
+			t.Errorf("dropped: %+v", dropped)
+		}
+		must.OK(t, s.backUp())
+	})
+}
+
 func TestDamageThatLosesNoEntryIsRepairedInPlace(t *testing.T) {
 	inBubble(t, "table of contents", nil, func(t *testing.T, s *site) {
 		s.stop()

@@ -74,8 +74,12 @@ func (p *FoundPacks) lines() string {
 	for _, text := range p.Missing {
 		fmt.Fprintf(&b, "missing: %s\n", text)
 	}
-	if n := len(p.Unnamed); n > 0 {
-		fmt.Fprintf(&b, "not referenced by any snapshot (not an error): %s, and %d more\n", p.Unnamed[0], n-1)
+	if n := len(p.Unnamed); n > 0 && len(p.Missing) == 0 { // a file that has lost all its packs looks unreferenced too
+		fmt.Fprintf(&b, "not referenced by any snapshot (not an error): %s", p.Unnamed[0])
+		if n > 1 {
+			fmt.Fprintf(&b, ", and %d more", n-1)
+		}
+		b.WriteByte('\n')
 	}
 	return b.String()
 }
@@ -102,9 +106,10 @@ func (f *Findings) readPacks(dir string) error {
 		f.Packs.Damage = append(f.Packs.Damage, packErr.Error())
 	}
 	if len(errs) > 0 {
-		err = fmt.Errorf("%w. Start the node and follow millrace health; if it does not start, restore a backup, or run millrace recover", errs[0])
+		return fmt.Errorf("%w. Start the node, and run millrace drop-lost: it lists the entries that cannot be repaired, and offers to delete them. "+
+			"If the node does not start, restore a backup, or run millrace recover", errs[0])
 	}
-	return errors.Join(err, tiered.Missing(missing))
+	return tiered.Missing(missing)
 }
 
 // findReferenced returns the packs that snapshots reference but no file contains, and the numbers of the files that contain the other

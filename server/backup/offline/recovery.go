@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -84,7 +86,11 @@ func (r *Recovery) String() string {
 		b.WriteByte('\n')
 		lacks, clustered = append(lacks, p.Lacks...), clustered || p.Voters > 1
 	}
-	for _, l := range r.Lost {
+	for _, l := range slices.SortedStableFunc(slices.Values(r.Lost), compareLost) {
+		if l.key != l.Stream { // the other shards may have intact entries between the IDs
+			shard, _ := topic.ParseShardKey([]byte(l.key))
+			l.Why = fmt.Sprintf("shard %d: %s", shard, l.Why)
+		}
 		fmt.Fprintf(&b, "lost: %d entries from %v to %v of stream %.200q in database %d: %s\n", l.Entries, l.First, l.Last, l.Stream, l.Database, l.Why)
 	}
 	for _, g := range r.Rewound {
@@ -106,8 +112,8 @@ func (r *Recovery) String() string {
 	case clustered && len(r.Lost) == 0:
 		b.WriteString("no acknowledged writes are lost, unless one of the directories is an outdated copy\n")
 	}
-	fmt.Fprintf(&b, "new cluster %s in %s: %d keys. %s %s unchanged. Start a node on the new directory",
-		r.Cluster, r.Dir, r.Keys, strings.Join(r.From, " and "), plural(len(r.From), "is", "are"))
+	fmt.Fprintf(&b, "new cluster %s in %s: %d %s. %s %s unchanged. Start a node on the new directory",
+		r.Cluster, r.Dir, r.Keys, plural(r.Keys, "key", "keys"), display.And(r.From), plural(len(r.From), "is", "are"))
 	if clustered {
 		b.WriteString(", then start empty nodes with --join")
 	}

@@ -1,8 +1,10 @@
 package offline
 
 import (
+	"cmp"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/millrace-io/millrace/commands"
@@ -26,6 +28,10 @@ type LostEntries struct {
 	BeforeReplay bool
 
 	key string // that of the shard, for a topic
+}
+
+func compareLost(a, b LostEntries) int {
+	return cmp.Or(a.Database-b.Database, strings.Compare(a.key, b.key), a.First.Compare(b.First))
 }
 
 // maxBlockingPacks limits how often a recovery starts over for a single pack.

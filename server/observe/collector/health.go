@@ -3,12 +3,14 @@ package collector
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/backup/standby"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/partitions"
 )
 
 // StalledAfter is the age of a disk operation from which the disk counts as stalled.
@@ -31,7 +33,7 @@ func (h *Health) Writes() overview.Writes { return h.WritesAfter(h.o.Silent()) }
 
 // WritesAfter is like Writes, given the time for which a PING has gone unanswered.
 func (h *Health) WritesAfter(silent time.Duration) overview.Writes {
-	f := overview.Facts{Starts: !h.o.Serves(), Stops: h.o.Stops()}
+	f := overview.Facts{Starts: !h.o.Serves(), Stops: h.o.Stops(), Halted: h.halted()}
 	if h.o.Membership != nil && syncx.Closed(h.o.Membership.Cluster.Leaving()) {
 		f.Stops, f.Leaves = true, true
 	}
@@ -78,6 +80,9 @@ func (h *Health) WritesAfter(silent time.Duration) overview.Writes {
 
 // WaitsFor returns why the node does not serve clients yet. It includes no address or path, because any client can read it.
 func (h *Health) WaitsFor() string {
+	if h.halted() {
+		return "the log needs damaged cold entries: run millrace health"
+	}
 	if h.o.Membership != nil {
 		if reached, members, is := h.o.Membership.Cluster.Links.Minority(); is {
 			return fmt.Sprintf("this node is waiting for a quorum: %d of %d nodes are reachable", reached, members)
@@ -97,4 +102,10 @@ func (h *Health) startFacts(f *overview.Facts) {
 		}
 	}
 	f.Read = h.o.Partitions.Stats.ReadPercent()
+	f.Damaged = !h.o.Disk.Packs.Whole()
+}
+
+// halted reports whether a replica waits for cold entries that the last repair has found nowhere.
+func (h *Health) halted() bool {
+	return h.o.Disk.Packs.Unrepairable() && slices.ContainsFunc(h.o.Partitions.All(), (*partitions.Partition).AwaitsFiles)
 }

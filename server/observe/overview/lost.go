@@ -18,7 +18,7 @@ func (r *Report) checkColdEntries(n *Node) Finding {
 	cold := &n.ColdEntries
 	if cold.LostEntries == 0 {
 		return when(cold.Damaged > 0, "has corrupt or missing pack files (cold entries)",
-			"Its log lists them. The node is repairing or replacing them; check its disk.")
+			"No stream is known to have lost entries. The node is repairing or removing the files, which its log lists; check its disk.")
 	}
 	command := "millrace drop-lost"
 	if !r.Standalone {
@@ -29,7 +29,7 @@ func (r *Report) checkColdEntries(n *Node) Finding {
 	case slices.ContainsFunc(cold.Lost, func(l stats.LostRange) bool { return l.InLog }):
 		remedy = "Restart the node soon: its log can still rebuild entries. Delete any that remain lost with " + command + "."
 	case !r.Standalone:
-		remedy = "Start any node that is down: it may have a copy. Otherwise delete these entries for good with " + command + "."
+		remedy = "If a node is down, start it: it may have a copy. Otherwise delete these entries on all nodes, for good, with " + command + "."
 	}
 	return Finding{
 		Says: "cannot read " + display.Count(int(cold.LostEntries), "entry", "entries") + " in corrupt or missing pack files",

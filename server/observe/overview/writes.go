@@ -61,6 +61,8 @@ type Facts struct {
 	Read         int           // during startup, the percentage of its data that it has loaded
 	Reached      int           // reachable nodes of its cluster, including itself
 	Members      int           // cluster size if Reached is not a quorum; otherwise 0
+	Damaged      bool          // during startup, it has damaged or missing pack files
+	Halted       bool          // a replica cannot apply its log without cold entries that no reachable node has
 	Stops        bool
 	Leaves       bool          // it is leaving the cluster
 	NoLeader     []int         // partitions without a leader
@@ -113,6 +115,12 @@ func (f *Facts) status() (state WriteState, why, do string) {
 		return WritesStop, "the node is leaving its cluster", "Use another node"
 	case f.Stops:
 		return WritesStop, "the node is shutting down", "Use another node"
+	case f.Halted:
+		return WritesNoLeader, "the log needs damaged cold entries, and no reachable node has a copy",
+			"Start any node that is down, or put the pack files back and restart. Otherwise stop all nodes, " +
+				"and run millrace recover with all their data directories, which deletes those entries"
+	case f.Starts && f.Members > 0 && f.Damaged:
+		return WritesStart, "the node is waiting for other nodes' copies of damaged cold entries", "Start any node that is down, and check again in a minute"
 	case f.Starts && f.Members > 0:
 		return WritesStart, fmt.Sprintf("the node can reach only %d of the %d nodes in its cluster", f.Reached, f.Members), "Start the other nodes"
 	case f.Starts:

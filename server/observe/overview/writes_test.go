@@ -19,6 +19,10 @@ func TestWritesOf(t *testing.T) {
 		{func(f *overview.Facts) { f.Silent = 41 * time.Second }, "hangs", "the node has not responded to its own PING for 41 seconds. Restart it."},
 		{func(f *overview.Facts) { f.Stops, f.Leaves = true, true }, "stopping", "the node is leaving its cluster. Use another node."},
 		{func(f *overview.Facts) { f.Stops, f.Leaves = true, false }, "stopping", "the node is shutting down. Use another node."},
+		{func(f *overview.Facts) { f.Halted = true }, "no-leader", "the log needs damaged cold entries, and no reachable node has a copy. Start any node that is down, " +
+			"or put the pack files back and restart. Otherwise stop all nodes, and run millrace recover with all their data directories, which deletes those entries."},
+		{func(f *overview.Facts) { f.Damaged = true }, "starting", "the node is waiting for other nodes' copies of damaged cold entries. " +
+			"Start any node that is down, and check again in a minute."},
 		{func(f *overview.Facts) { f.Starts, f.Reached, f.Members = true, 1, 3 }, "starting", "the node can reach only 1 of the 3 nodes in its cluster. Start the other nodes."},
 		{func(f *overview.Facts) { f.Starts, f.Read, f.Members = true, 40, 0 }, "starting", "the node is starting and has loaded 40% of its data. Wait for it to finish."},
 		{func(f *overview.Facts) { f.ReplacedBy = "5e" }, "replaced", "cluster 5e was promoted to primary. Point clients to that cluster. Keep this cluster's data directories: " +

@@ -144,7 +144,7 @@ func (s *damageSet) reported() (n int) {
 func IsDamage(err error) bool {
 	unreadable, ok := errors.AsType[*streams.PackError](err)
 	if !ok {
-		return errors.Is(err, ErrMissing)
+		return errors.Is(err, ErrMissing) || errors.As(err, new(*packs.DamageError))
 	}
 	cause := unreadable.Err
 	return packs.IsDamage(cause) || errors.Is(cause, streams.ErrNoPlace) || errors.Is(cause, streams.ErrCorrupt)

@@ -27,6 +27,22 @@ var (
 		"check millrace health for a full disk or a missing leader")
 )
 
+// VerifyAll reads all pack files, and waits until each damaged pack is repaired or lost, for at most salvageWithin.
+func (p *Packer) VerifyAll(ctx context.Context) error {
+	s := p.store
+	s.Verify(func(packs.File) bool { return ctx.Err() == nil })
+	waiting, cancel := context.WithTimeout(ctx, salvageWithin)
+	defer cancel()
+	_ = syncx.Until(waiting, pollBusy, func() bool { // a pack that is still being repaired is not lost
+		lost, _ := s.damaged.losses()
+		return !slices.ContainsFunc(s.damaged.list(), func(d damage) bool {
+			_, known := lost[d.pack]
+			return d.pack != nil && !known
+		})
+	})
+	return ctx.Err()
+}
+
 // Lost verifies the known losses, and lists the entries in them.
 func (p *Packer) Lost() stats.LostList {
 	return stats.NewLostList(p.verifiedSurvey().ranges(math.MaxInt))
