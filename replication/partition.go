@@ -118,6 +118,9 @@ func (p *Partition) ReadNow(reqs []*Request) (taken int, later bool) {
 // View returns a point-in-time view of the state, which can be read while the state continues to change.
 func (p *Partition) View() View { return p.state.view() }
 
+// TryView is like View, but returns nil instead of waiting for a command.
+func (p *Partition) TryView() View { return p.state.tryView() }
+
 // Inspect calls fn with the state machine under the partition's read lock.
 func (p *Partition) Inspect(fn func(StateMachine, int64)) {
 	p.state.mu.RLock()

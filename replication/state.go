@@ -79,6 +79,15 @@ func (s *state) view() View {
 	return s.machine.View()
 }
 
+// tryView is like view, but returns nil if the lock is held.
+func (s *state) tryView() View {
+	if !s.mu.TryLock() {
+		return nil
+	}
+	defer s.mu.Unlock()
+	return s.machine.View()
+}
+
 // free reports whether the state's lock is currently available for reading.
 func (s *state) free() bool {
 	if !s.mu.TryRLock() {

@@ -213,6 +213,12 @@ func (pt *Partition) NoteScripts(took time.Duration) { pt.scripted.Add(int64(too
 // Commands returns an immutable view of the state. The caller can read it while the state changes.
 func (pt *Partition) Commands() *commands.View { return pt.View().(view).View }
 
+// TryCommands implements tiered.Partition.
+func (pt *Partition) TryCommands() *commands.View {
+	v, _ := pt.TryView().(view)
+	return v.View
+}
+
 // settings returns the settings in the partition's state.
 func (pt *Partition) settings() (s commands.Settings) {
 	pt.Inspect(func(replication.StateMachine, int64) { s = pt.Machine.Settings() })

@@ -80,7 +80,7 @@ func (p *Packer) survey() *survey {
 	views := map[*Replica]*keyspace.View{}
 	for _, r := range p.all() {
 		if len(lost) > 0 && r.Sums().Packs > 0 {
-			views[r] = r.partition.Commands().State()
+			views[r] = r.idleView().State()
 			s.addRuns(r, views[r], lost)
 		}
 	}
@@ -95,6 +95,17 @@ func (p *Packer) survey() *survey {
 	}
 	p.surveyed.Store(s)
 	return s
+}
+
+// idleView returns a view without queuing for the lock. A command that finds damage may hold that
+// for a minute, while it waits for a copy.
+func (r *Replica) idleView() *commands.View {
+	for pause := 10 * time.Microsecond; ; pause = min(2*pause, time.Millisecond) {
+		if v := r.partition.TryCommands(); v != nil {
+			return v
+		}
+		time.Sleep(pause)
+	}
 }
 
 func (s *survey) addRuns(r *Replica, v *keyspace.View, lost map[*packs.Record]loss) {

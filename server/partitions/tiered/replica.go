@@ -24,6 +24,7 @@ type Partition interface {
 	WithMachine(f func(*commands.Machine))
 	WithWriteLock(f func())
 	Commands() *commands.View
+	TryCommands() *commands.View // nil while the lock is held
 	ReadLock() replication.ReadLock
 	// Propose appends internal commands to the log, and blocks until they are applied.
 	Propose(ctx context.Context, requests ...*replication.Request) error
