@@ -97,6 +97,7 @@ func streamCommands() []*Command {
 		&xqCancel,
 		&xqInfo,
 		&xqJob,
+		&xqJobs,
 		&xqLayout,
 		&xqNack,
 		&xqPause,

@@ -72,23 +72,16 @@ func parseXQJob(args [][]byte) (o jobQuery, err error) {
 
 func runXQJob(c *Call, o jobQuery) error {
 	c.skipsExpired = c.skipsExpired || c.Woken // a waiter for a job cannot log the expiry
-	s, err := c.Stream(c.Args[1])
+	s, g, err := workQueueOf(c)
 	if err != nil {
 		return err
-	}
-	if s == nil || s.Group(c.Args[2]) == nil {
-		return noSuchKeyOrGroup(c.Args[1], c.Args[2])
-	}
-	g := s.Group(c.Args[2])
-	if !g.Policy().Queue() {
-		return errNotQueue
 	}
 	if o.block && !c.InExec && o.wait(c, s, g) {
 		return nil
 	}
 	j := o.find(c, s, g)
-	if j.State == groups.JobRunning && c.tenureEnded && !o.block && !c.Applying && !c.skipsExpired {
-		return ErrExpired // on an idle partition, no other log entry would start ACKWAIT
+	if j.State == groups.JobRunning && !o.block && mustStartAckWait(c) {
+		return ErrExpired
 	}
 	c.Out = wire.AppendMap(c.Out, c.Proto, jobFields+1)
 	c.Out = appendJobFields(c.Out, c.Proto, g, &j)
@@ -97,12 +90,36 @@ func runXQJob(c *Call, o jobQuery) error {
 	return nil
 }
 
+// workQueueOf looks up the key and the group that are a read's first arguments.
+func workQueueOf(c *Call) (*keyspace.StreamValue, *groups.Group, error) {
+	s, err := c.Stream(c.Args[1])
+	if err != nil {
+		return nil, nil, err
+	}
+	if s == nil || s.Group(c.Args[2]) == nil {
+		return nil, nil, noSuchKeyOrGroup(c.Args[1], c.Args[2])
+	}
+	g := s.Group(c.Args[2])
+	if !g.Policy().Queue() {
+		return nil, nil, errNotQueue
+	}
+	return s, g, nil
+}
+
+// mustStartAckWait reports whether a read of running jobs must be logged. On an idle partition, no other log entry would start ACKWAIT.
+func mustStartAckWait(c *Call) bool { return c.tenureEnded && !c.Applying && !c.skipsExpired }
+
+// ackWaitBegan returns the earliest time at which the ACKWAIT of a job can have begun.
+func ackWaitBegan(c *Call) int64 {
+	if c.tenureEnded {
+		return c.Now
+	}
+	return c.LeaderSince
+}
+
 // find returns the job. A name selects the next occurrence of a repeating schedule only while its latest job is unknown.
 func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) groups.Job {
-	began := c.LeaderSince
-	if c.tenureEnded {
-		began = c.Now
-	}
+	began := ackWaitBegan(c)
 	if !o.byName {
 		return g.Job(s.Stream, o.id, c.Now, began)
 	}

@@ -13,6 +13,27 @@ import (
 
 // The jobs 1 to 3 have the value a, and job 4 has b. J stands for XQ.JOB jobs g.
 var jobStories = []struct{ name, settings, lines string }{
+	{"lists and counts", "HISTORY 60000", `
+		R c
+		XACK jobs g 1
+		PASS 10
+		R c
+		XACK jobs g 2
+		XQ.SCHEDULE jobs b IN 900000 * k a
+		XQ.SCHEDULE jobs a IN 900000 * k a
+		XQ.JOBS jobs g => "scheduled", 2, "waiting", 2, "running", 0, "retrying", 0, "parked", 0, "done", 2
+		XQ.JOBS jobs g DONE COUNT 1 => [["id", "2-0", "state", "done"
+		XQ.JOBS jobs g scheduled COUNT 1 => "name", "a"
+		XQ.JOBS jobs g dead => ["0", []]
+		XGROUP SETID jobs g 1
+		XQ.JOBS jobs g => "waiting", 3, "running", 0, "retrying", 0, "parked", 0, "done", 1
+		XQ.JOBS jobs g done => ["0", [["id", "1-0"
+		PASS 60000
+		XQ.JOBS jobs g => "done", 0
+		XQ.JOBS jobs g unknown => the state must be
+		XQ.JOBS jobs g done CURSOR 00 => invalid cursor
+		XQ.JOBS jobs g done COUNT 0 => COUNT
+		XQ.JOBS jobs h => NOGROUP`},
 	{"a job from start to result", "HISTORY 60000 BACKOFF 100 100", `
 		XQ.SET jobs MAXLEN 0 ACKED
 		J 1 => "waiting", "attempts", 0, "consumer", nil

@@ -15,6 +15,9 @@ func (g *Group) Check() error {
 			return fmt.Errorf("table %s: %w", name, err)
 		}
 	}
+	if g.pel.unowned.rows != g.nacked {
+		return fmt.Errorf("invariant 4: %d unowned entries, but %d in their index", g.nacked, g.pel.unowned.rows)
+	}
 	if n := g.pel.byID.rows; g.pel.byOwner.rows != n || g.pel.byTime.rows+g.pel.held.rows != n {
 		return fmt.Errorf("invariant 1: %d rows by ID, %d by owner, %d by time and %d held", n, g.pel.byOwner.rows, g.pel.byTime.rows, g.pel.held.rows)
 	}

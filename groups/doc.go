@@ -34,6 +34,7 @@
 // Group.Job derives the state of an unfinished job from the PEL and the group's position. Records add what those cannot tell: the
 // last error and the progress of pending jobs and, with Policy.History, finished jobs and the names of their schedules (records.go).
 // Ack leaves no record; Finish, FinishDead and Abort do. Any record can be dropped without changing a delivery.
+// JobLister lists one state without visiting the others, through indexes that snapshots do not store (job_list.go).
 //
 // # Invariants
 //

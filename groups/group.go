@@ -89,7 +89,8 @@ func (g *Group) SetEntriesRead(n int64) { g.entriesRead = max(n, unknown) }
 
 // Bytes returns the memory used by the group, in O(1).
 func (g *Group) Bytes() int64 {
-	return groupOverhead + g.pel.byID.bytes + g.pel.byOwner.bytes + g.pel.byTime.bytes + g.pel.held.bytes + g.consumers.bytes + g.policy.bytes() + g.subs.bytes() + g.rules.bytes() + g.records.memory()
+	return groupOverhead + g.pel.byID.bytes + g.pel.byOwner.bytes + g.pel.byTime.bytes + g.pel.held.bytes + g.pel.unowned.bytes +
+		g.consumers.bytes + g.policy.bytes() + g.subs.bytes() + g.rules.bytes() + g.records.memory()
 }
 
 // Len returns the number of pending entries, including unowned ones.

@@ -85,22 +85,41 @@ func (g *Group) accepts(s *streams.Stream, id streams.ID) bool {
 
 func (g *Group) pendingJob(p Pending, now, began int64) Job {
 	d := g.detailOf(p.ID)
-	j := Job{ID: p.ID, State: JobWaiting, Attempts: g.attempts(p), Error: d.err, Progress: d.optionalText()}
-	deadline := saturatingAdd(max(p.Time, began), g.Policy().AckWait)
-	switch {
-	case p.Owner != NoOwner && now < deadline:
-		j.State, j.Consumer, j.Deadline = JobRunning, p.Owner, deadline
-	case p.Owner != NoOwner:
-		j.State, j.Error = JobRetrying, errorTimedOut
-	case p.Parked(), p.Count == math.MaxInt64: // a permanent failure may predate the queue's settings
-		j.State = JobParked
-	case p.Count > 0:
-		j.State = JobRetrying
+	j := Job{ID: p.ID, State: g.stateOf(p, now, began), Attempts: g.attempts(p), Error: d.err, Progress: d.optionalText()}
+	if j.State == JobRunning {
+		j.Consumer, j.Deadline = p.Owner, g.deadlineOf(p, began)
+	} else if p.Owner != NoOwner {
+		j.Error = errorTimedOut
 	}
 	if p.Due < parkedDue && j.State != JobParked {
 		j.Due = p.Due
 	}
 	return j
+}
+
+func (g *Group) deadlineOf(p Pending, began int64) int64 {
+	return saturatingAdd(max(p.Time, began), g.Policy().AckWait)
+}
+
+// stateOf returns the state of a pending entry that exists and is not aborted.
+func (g *Group) stateOf(p Pending, now, began int64) JobState {
+	switch {
+	case p.Owner == NoOwner:
+		return p.unownedState()
+	case now < g.deadlineOf(p, began):
+		return JobRunning
+	}
+	return JobRetrying
+}
+
+func (p Pending) unownedState() JobState {
+	switch {
+	case p.Parked(), p.Count == math.MaxInt64: // a permanent failure may predate the queue's settings
+		return JobParked
+	case p.Count > 0:
+		return JobRetrying
+	}
+	return JobWaiting
 }
 
 func (g *Group) detailOf(pending streams.ID) detail {

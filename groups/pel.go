@@ -8,6 +8,7 @@ type pel struct {
 	byOwner table
 	byTime  table // by delivery time; excludes the entries in held
 	held    table // entries whose redelivery is delayed, by due time
+	unowned table // JobState, ID: the entries without an owner. It is the zero value until there is one
 	parked  int   // the parked entries, which are in held
 }
 
@@ -29,7 +30,11 @@ func newPEL() pel {
 
 // clone returns a PEL that shares all blocks with p. It also writes to p.
 func (p *pel) clone() pel {
-	return pel{p.byID.clone(), p.byOwner.clone(), p.byTime.clone(), p.held.clone(), p.parked}
+	c := pel{byID: p.byID.clone(), byOwner: p.byOwner.clone(), byTime: p.byTime.clone(), held: p.held.clone(), parked: p.parked}
+	if p.unowned.tree != nil {
+		c.unowned = p.unowned.clone()
+	}
+	return c
 }
 
 // ordered maps a signed number to an unsigned number, preserving the order.
@@ -95,13 +100,15 @@ func (p *pel) timeTable(r *row) *table {
 	return &p.byTime
 }
 
-// put inserts or replaces a row of byID and updates the other two tables.
+// put inserts or replaces a row of byID and updates the other tables.
 func (p *pel) put(r *row) (old row, replaced bool) {
 	old, replaced = p.byID.insert(r)
 	if replaced {
 		k := old.timeKey()
 		p.timeTable(&old).delete(&k)
+		p.removeUnowned(&old)
 	}
+	p.addUnowned(r)
 	timeRow := r.timeRow()
 	p.timeTable(r).insert(&timeRow)
 	if replaced && old.ownerColumn() == r.ownerColumn() {
@@ -116,6 +123,25 @@ func (p *pel) put(r *row) (old row, replaced bool) {
 		p.parked++
 	}
 	return old, replaced
+}
+
+func (r *row) unownedKey() key { return key{uint64(r.pending().unownedState()), r[idMs], r[idSeq]} }
+
+func (p *pel) addUnowned(r *row) {
+	if ConsumerID(r[idOwner]) != NoOwner {
+		return
+	}
+	if p.unowned.tree == nil {
+		p.unowned = newTable(schema{cols: 3, keys: 3})
+	}
+	k := r.unownedKey()
+	p.unowned.insert(&row{k[0], k[1], k[2]})
+}
+
+func (p *pel) removeUnowned(r *row) {
+	if ConsumerID(r[idOwner]) == NoOwner {
+		p.unowned.delete(new(r.unownedKey()))
+	}
 }
 
 func (p *pel) removeOwnerRow(of *row) {
@@ -136,6 +162,7 @@ func (p *pel) remove(id streams.ID) (old row, ok bool) {
 	k = old.timeKey()
 	p.timeTable(&old).delete(&k)
 	p.removeOwnerRow(&old)
+	p.removeUnowned(&old)
 	return old, true
 }
 

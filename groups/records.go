@@ -3,6 +3,7 @@ package groups
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
@@ -27,9 +28,9 @@ const (
 
 // records holds what a work queue knows about its jobs beyond the PEL. Only aborted affects deliveries.
 type records struct {
-	aborted  table // the IDs of the jobs that were canceled in flight
-	finished table // ID -> time, state, attempts, consumer
-	byTime   table // time, ID: the finished jobs
+	aborted  table               // the IDs of the jobs that were canceled in flight
+	finished table               // ID -> time, state, attempts, consumer
+	byTime   [JobCancelled]table // time, ID: the finished jobs of each state; see byTimeOf
 	// offset is added to the times in the tables, so that Shift need not visit them.
 	offset int64
 	// highest is an upper bound of the IDs in finished.
@@ -132,8 +133,8 @@ func (g *Group) editRecords() *records {
 		g.records = &records{
 			aborted:  newTable(schema{cols: 2, keys: 2}),
 			finished: newTable(schema{cols: 6, keys: 2}),
-			byTime:   newTable(schema{cols: 3, keys: 3}),
 		}
+		g.records.clearByTime()
 	}
 	return g.records
 }
@@ -143,7 +144,10 @@ func (r *records) clone() *records {
 		return nil
 	}
 	c := *r
-	c.aborted, c.finished, c.byTime = r.aborted.clone(), r.finished.clone(), r.byTime.clone()
+	c.aborted, c.finished = r.aborted.clone(), r.finished.clone()
+	for i := range r.byTime {
+		c.byTime[i] = r.byTime[i].clone()
+	}
 	c.ofPending, c.ofFinished, c.names = r.ofPending.clone(), r.ofFinished.clone(), r.names.clone()
 	return &c
 }
@@ -159,7 +163,30 @@ func (r *records) memory() int64 {
 	if r == nil {
 		return 0
 	}
-	return 3*tableOverhead + r.aborted.bytes + r.finished.bytes + r.byTime.bytes + r.detailsSize()
+	bytes := 2*tableOverhead + r.aborted.bytes + r.finished.bytes + r.detailsSize()
+	for i := range r.byTime {
+		bytes += tableOverhead + r.byTime[i].bytes
+	}
+	return bytes
+}
+
+// byTimeOf returns the table of a finished state.
+func (r *records) byTimeOf(state uint64) *table { return &r.byTime[state-uint64(JobDone)] }
+
+func (r *records) clearByTime() {
+	for i := range r.byTime {
+		r.byTime[i] = newTable(schema{cols: 3, keys: 3})
+	}
+}
+
+// oldest returns the row of byTime that has finished first.
+func (r *records) oldest() (oldest row, ok bool) {
+	for i := range r.byTime {
+		if first, has := r.byTime[i].min(); has && (!ok || slices.Compare(first[:], oldest[:]) < 0) {
+			oldest, ok = first, true
+		}
+	}
+	return oldest, ok
 }
 
 func (r *records) column(ms int64) uint64   { return ordered(ms - r.offset) }
@@ -168,9 +195,9 @@ func (r *records) time(column uint64) int64 { return unordered(column) + r.offse
 // addFinished adds a row to finished, or replaces one.
 func (r *records) addFinished(job *row) {
 	if old, replaced := r.finished.insert(job); replaced {
-		r.byTime.delete(&key{old[finishedTime], old[idMs], old[idSeq]})
+		r.byTimeOf(old[finishedState]).delete(&key{old[finishedTime], old[idMs], old[idSeq]})
 	}
-	r.byTime.insert(&row{job[finishedTime], job[idMs], job[idSeq]})
+	r.byTimeOf(job[finishedState]).insert(&row{job[finishedTime], job[idMs], job[idSeq]})
 	if id := job.id(idMs); r.highest.Less(id) {
 		r.highest = id
 	}
@@ -181,7 +208,7 @@ func (r *records) dropFinished(id streams.ID) {
 		return
 	}
 	if old, ok := r.finished.delete(new(idKey(id))); ok {
-		r.byTime.delete(&key{old[finishedTime], id.Ms, id.Seq})
+		r.byTimeOf(old[finishedState]).delete(&key{old[finishedTime], id.Ms, id.Seq})
 		r.ofFinished.delete(id)
 	}
 }
@@ -193,7 +220,7 @@ func (g *Group) reconfigureRecords() {
 		g.records = nil
 	case p.History == 0:
 		r.finished.clear()
-		r.byTime.clear()
+		r.clearByTime()
 		r.ofFinished, r.names = details{}, jobNames{}
 	}
 }
@@ -201,7 +228,7 @@ func (g *Group) reconfigureRecords() {
 // dropOldestRecord drops one record: of a finished job if there is one, and an error or a progress only after all names.
 func (g *Group) dropOldestRecord() {
 	r := g.records
-	if oldest, ok := r.byTime.min(); ok {
+	if oldest, ok := r.oldest(); ok {
 		r.dropFinished(oldest.id(1))
 		r.names.delete(oldest.id(1))
 	} else if id, ok := r.names.byID.seek(streams.MinID); ok {
@@ -244,8 +271,8 @@ func (g *Group) NextRecordExpiry(shards int) int64 {
 	case r == nil:
 	case g.recordsExceedLimit(shards):
 		return 1
-	case r.byTime.rows > 0:
-		oldest, _ := r.byTime.min()
+	case r.finished.rows > 0:
+		oldest, _ := r.oldest()
 		return min(g.expiryOf(oldest[0]), math.MaxInt64/2)
 	}
 	return 0
@@ -279,7 +306,7 @@ func (g *Group) History() (h History) {
 	if r == nil {
 		return h
 	}
-	if oldest, ok := r.byTime.min(); ok {
+	if oldest, ok := r.oldest(); ok {
 		h.Oldest = r.time(oldest[0])
 	}
 	h.Jobs, h.Bytes = r.finished.rows, r.size()

@@ -160,7 +160,7 @@ func (g *Group) checkRecords() error {
 	restored := Group{pel: g.pel, policy: g.policy, load: &loader{records: r.count()}}
 	restored.editRecords()
 	err := r.eachBlock(func(b []byte) error { return restored.addRecords(b[0], &decode.Reader{Rest: b[1:]}) })
-	if err == nil && (restored.records.size() != r.size() || r.byTime.rows != r.finished.rows) {
+	if err == nil && (restored.records.size() != r.size() || r.byTime[0].rows+r.byTime[1].rows+r.byTime[2].rows != r.finished.rows) {
 		return errors.New("invariant 8: the records are miscounted")
 	}
 	return err

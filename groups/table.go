@@ -223,6 +223,24 @@ func (t *table) delete(k *key) (old row, ok bool) {
 	return old, true
 }
 
+// descend is like ascend for the rows at or below from, in reverse order.
+func (t *table) descend(from key, fn func(r *row) bool) {
+	var r row
+	trees.Of(t.tree).Descend(span{low: from}, func(s span) bool {
+		i, found := s.block.search(&from, t.keys)
+		if !found {
+			i--
+		}
+		for ; i >= 0; i-- {
+			r = s.block.row(i)
+			if !fn(&r) {
+				return false
+			}
+		}
+		return true
+	})
+}
+
 // ascend calls fn with the rows at or above from, in order, until fn returns false. r is
 // valid only until the next call.
 func (t *table) ascend(from key, fn func(r *row) bool) {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,8 +25,8 @@ const (
 )
 
 func newJob() *cobra.Command {
-	return parentCommand("job", "Show, wait for, cancel and find the jobs of a work queue",
-		newJobShow(), newJobWait(), newJobCancel(), newJobFind())
+	return parentCommand("job", "List, show, wait for, cancel and find the jobs of a work queue",
+		newJobList(), newJobShow(), newJobWait(), newJobCancel(), newJobFind())
 }
 
 // addQueue adds --group to a command that defaults to the only work queue.
@@ -39,6 +41,21 @@ func (c *clientCommand) addJobRef() func(args []string) admin.JobRef {
 	return func(args []string) admin.JobRef {
 		return admin.JobRef{Stream: args[0], Group: *group, Job: args[1], ByName: *byName || !entryID.MatchString(args[1])}
 	}
+}
+
+func newJobList() *cobra.Command {
+	c := newClientCommand("list stream [state]", "Count the jobs in each state, or list those in one",
+		"  millrace job list jobs\n  millrace job list jobs retrying --limit 20")
+	c.Long = "Count the jobs in each state, or list those in one state, the finished ones newest first.\n" +
+		"The states are " + strings.Join(xqreply.ListedStates(), ", ") + ".\nFinished jobs are known only if the group has --history."
+	group, limit := c.addQueue(), c.addLimit()
+	return c.prints(admin.JobList{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		state := strings.ToLower(strings.Join(args[1:], ""))
+		if len(args) > 1 && !slices.Contains(xqreply.ListedStates(), state) {
+			return nil, usageError{fmt.Errorf("%q is not a state: use one of %s", args[1], strings.Join(xqreply.ListedStates(), ", "))}
+		}
+		return a.ListJobs(ctx, args[0], *group, state, *limit)
+	})
 }
 
 func newJobShow() *cobra.Command {

@@ -32,6 +32,19 @@ func playJobRows(t *testing.T, rows []jobRow) {
 	}
 }
 
+func TestJobList(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"", 0, "job list q", "scheduled 0 waiting 1 running 3"},
+		{"XQ.TOUCH q g c IDS 1 1-1 PROGRESS \x1b[2J", 0, "job list q running", "3-1"},
+		{"", 0, "job list q running --limit 2 --json", `"truncated": true`},
+		{"", 0, "job list q running --limit 3 --json", `"truncated": false`},
+		{"XQ.SCHEDULE q report IN 3600000 * k a", 0, "job list q scheduled", "report"},
+		{"", 0, "job list q dead", "No jobs are dead."},
+		{"", 64, "job list q pending", "is not a state"},
+		{"", 1, "job list q -g plain", "not a work queue"},
+	})
+}
+
 func TestJobShowAndCancel(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"", 0, "group set q g --history 2h", "Changed"},

@@ -187,6 +187,9 @@ func (q *jobQueue) run(w *world) []string {
 			q.step()
 			q.checkCounts()
 			q.checkSomeStates(step)
+			if step%10 == 6 {
+				q.checkLists()
+			}
 			if step%10 == 5 {
 				q.do("DEBUG PACK ALL")
 				samples.Add(q.do("MILLRACE STREAMS"))

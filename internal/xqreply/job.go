@@ -30,6 +30,7 @@ type Job struct {
 
 	DeadID, RedrivenAs string
 	Revision           string
+	Name               string // of a schedule, in a reply of XQ.JOBS
 }
 
 // Active reports whether a wait for the job would block.
@@ -41,14 +42,37 @@ func (j Job) Active() bool {
 func (j Job) FailureReported() bool { return errcode.IsFromWorker(j.Error) }
 
 // JobOf decodes a reply of XQ.JOB.
-func JobOf(reply *redis.Cmd) (Job, error) {
-	f := redisconn.FieldsOf(reply.Val())
+func JobOf(reply *redis.Cmd) (Job, error) { return jobIn(reply.Val()), reply.Err() }
+
+// ListedStates returns the states that XQ.JOBS accepts.
+func ListedStates() []string {
+	return []string{JobScheduled, JobWaiting, JobRunning, JobRetrying, JobParked, JobDone, JobDead, JobCancelled}
+}
+
+// JobsOf decodes a page of XQ.JOBS. The cursor is empty after the last page.
+func JobsOf(reply *redis.Cmd) (jobs []Job, cursor string, err error) {
+	page, err := reply.Slice()
+	if err != nil || len(page) != 2 {
+		return nil, "", err
+	}
+	rows, _ := page[1].([]any)
+	for _, row := range rows {
+		jobs = append(jobs, jobIn(row))
+	}
+	if page[0] != "0" {
+		cursor, _ = page[0].(string)
+	}
+	return jobs, cursor, nil
+}
+
+func jobIn(value any) Job {
+	f := redisconn.FieldsOf(value)
 	return Job{
 		ID: f.Text("id"), State: f.Text("state"), Attempts: optional[int64](f["attempts"]),
 		Consumer: f.Text("consumer"), Error: f.Text("error"), Due: f.Int("due"), Finished: f.Int("finished"),
 		Progress: optional[string](f["progress"]), Result: optional[string](f["result"]),
-		DeadID: f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"),
-	}, reply.Err()
+		DeadID: f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"), Name: f.Text("name"),
+	}
 }
 
 func optional[T any](field any) *T {

@@ -1,6 +1,7 @@
 package xq
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -27,6 +28,21 @@ func (c Client) AwaitJob(stream, group, id, since string, timeout time.Duration)
 		args = append(args, "SINCE", since)
 	}
 	return xqreply.JobOf(c.Do(args...))
+}
+
+// Jobs returns a page of the jobs in a state. The cursor is empty for the first page, and after the last.
+func (c Client) Jobs(stream, group, state, cursor string, count int) (jobs []xqreply.Job, next string, err error) {
+	return xqreply.JobsOf(c.Do("XQ.JOBS", stream, group, state, "COUNT", count, "CURSOR", cmp.Or(cursor, "0")))
+}
+
+// JobCounts returns the number of jobs in each state.
+func (c Client) JobCounts(stream, group string) (map[string]int64, error) {
+	reply, err := c.Do("XQ.JOBS", stream, group).Result()
+	fields, counts := redisconn.FieldsOf(reply), map[string]int64{}
+	for _, state := range xqreply.ListedStates() {
+		counts[state] = fields.Int(state)
+	}
+	return counts, err
 }
 
 // Abort cancels jobs, and reports for each whether a work queue had not finished it.

@@ -99,5 +99,6 @@ const (
 
 	Sequences        = 7 // A logged transaction can end before a command that would block, and can depend on the previous one.
 	AtomicBroadcasts = 7 // A command that flushes, swaps or changes functions runs in all partitions or in none.
+	JobLists         = 7 // XQ.JOBS.
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 )

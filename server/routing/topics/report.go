@@ -68,3 +68,13 @@ func planScheduled(c *call) (*scatter, error) {
 		return merge.List(merge.Schedules(merge.Parse(replies, merge.Value.Schedules), wanted)...)
 	})(c)
 }
+
+func planJobs(c *call) (*scatter, error) {
+	count, proto := commands.JobsCount(c.args), c.q.Proto
+	return onAllShards(func(replies []merge.Value) merge.Value {
+		if count == 0 {
+			return merge.JobCounts(replies, proto)
+		}
+		return merge.JobsPage(replies, count)
+	})(c)
+}

@@ -1,0 +1,209 @@
+package commands
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+// XQ.JOBS key group [state [COUNT n] [CURSOR c]]: the jobs of a work queue in one state, or the number in each.
+var xqJobs = Parsed(Command{
+	Name: "xq.jobs", Syntax: "XQ.JOBS key group [state [COUNT count] [CURSOR cursor]]",
+	Summary: "Returns the jobs of a work queue that are in one state, or the number of jobs in each state.",
+	Differences: "With a state, it returns the cursor of the next page, or `0` after the last, and the jobs. Each has the fields of XQ.JOB, the `name` " +
+		"of a schedule, and the `cursor` that continues after it. `COUNT` defaults to 100. See [listing jobs](jobs.md#listing-and-counting-jobs).",
+	Since: "0.7.0", Group: "queue",
+	Complexity: "O(M log N) with M the number of jobs returned. Without a state, O(P) with P the number of pending entries.",
+	Level:      feature.JobLists,
+	Arguments: []Argument{
+		KeyArgument, groupArgument, {Name: "state", Type: "string", Optional: true}, CountArgument,
+		{Name: "cursor", Type: "string", Token: "CURSOR", Optional: true},
+	},
+	Arity: -3, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
+	Keys:  OneKey(1, "RO", "access"),
+	Class: Read,
+	Tips:  []string{"nondeterministic_output"},
+}, parseXQJobs, runXQJobs, nil)
+
+const (
+	defaultJobs = 100
+	maxJobs     = 1000
+	// maxSkippedJobs is how many candidates in other states end a page.
+	maxSkippedJobs = 1000
+	// MaxJobsBytes is the size from which a page gets no further job.
+	MaxJobsBytes = 512 << 10
+	// LastJobsCursor starts a listing, and ends it.
+	LastJobsCursor = "0"
+)
+
+var (
+	listedStates = []groups.JobState{
+		groups.JobScheduled, groups.JobWaiting, groups.JobRunning, groups.JobRetrying, groups.JobParked, groups.JobDone, groups.JobDead, groups.JobCancelled,
+	}
+	errJobState   = fmt.Errorf("%w: the state must be scheduled, waiting, running, retrying, parked, done, dead or cancelled", ErrSyntax)
+	errJobsCursor = errors.New("ERR invalid cursor: pass 0, or a cursor that XQ.JOBS has returned for this state")
+)
+
+// jobsQuery holds the arguments of XQ.JOBS. A cursor is hexadecimal, so that cursors sort like their jobs, also across shards. It
+// encodes a groups.JobPosition, or the due time and the name of a schedule.
+type jobsQuery struct {
+	state groups.JobState // JobUnknown selects the counts
+	count int64
+	after []byte // nil for the first page
+}
+
+func parseXQJobs(args [][]byte) (o jobsQuery, err error) {
+	if len(args) == 3 {
+		return o, nil
+	}
+	for _, state := range listedStates {
+		if EqualFold(args[3], state.String()) {
+			o.state = state
+		}
+	}
+	if o.state == groups.JobUnknown {
+		return o, Instead(errJobState, args[3])
+	}
+	o.count = defaultJobs
+	cursor := []byte(LastJobsCursor)
+	r := optionReader{args: args[4:]}
+	for r.next() {
+		switch {
+		case r.is("count"):
+			o.count = min(r.number(1, queueopts.NoLimit), maxJobs)
+		case r.is("cursor"):
+			cursor = r.text()
+		default:
+			r.invalid = true
+		}
+	}
+	if err := r.err(); err != nil || string(cursor) == LastJobsCursor {
+		return o, err
+	}
+	o.after, err = hex.AppendDecode(nil, cursor)
+	if err != nil || len(o.after) < 8 || o.state != groups.JobScheduled && len(o.after) != binary.Size(groups.JobPosition{}) {
+		return o, errJobsCursor
+	}
+	return o, nil
+}
+
+// JobsCount returns how many jobs a valid XQ.JOBS returns at most, or 0 if it returns the counts.
+func JobsCount(args [][]byte) int {
+	o, _ := parseXQJobs(args)
+	return int(o.count)
+}
+
+func runXQJobs(c *Call, o jobsQuery) error {
+	s, g, err := workQueueOf(c)
+	switch {
+	case err != nil:
+		return err
+	case g.InFlight() > 0 && mustStartAckWait(c):
+		return ErrExpired
+	}
+	jobs := groups.JobLister{Group: g, Stream: s.Stream, Now: c.Now, Began: ackWaitBegan(c)}
+	if o.state == groups.JobUnknown {
+		return appendJobCounts(c, s, jobs)
+	}
+	page := jobsPage{c: c, g: g, limit: o.count, next: LastJobsCursor}
+	if o.state == groups.JobScheduled {
+		page.addSchedules(s.Scheduled(), o.after)
+	} else {
+		page.addJobs(jobs, o)
+	}
+	c.Out = wire.AppendBulkString(wire.AppendArray(c.Out, 2), page.next)
+	c.Out = append(wire.AppendArray(c.Out, int(page.n)), page.rows...)
+	return nil
+}
+
+func appendJobCounts(c *Call, s *keyspace.StreamValue, jobs groups.JobLister) error {
+	if c.HoldsPartition() && jobs.CountCost() > MaxWalk/10 || lagNeedsView(c, s) { // each may need a lookup in the stream
+		return ErrLong
+	}
+	c.Cost += jobs.CountCost()
+	counts := jobs.Count()
+	counts[groups.JobScheduled] = int64(s.Scheduled().Len())
+	c.Out = wire.AppendMap(c.Out, c.Proto, len(listedStates))
+	for _, state := range listedStates {
+		appendIntField(c, state.String(), counts[state])
+	}
+	return nil
+}
+
+// jobsPage builds the list in a reply.
+type jobsPage struct {
+	c        *Call
+	g        *groups.Group
+	limit, n int64
+	skipped  int
+	rows     []byte
+	last     string // the cursor of the last candidate
+	next     string
+}
+
+// admits reports whether the page has room for another candidate. If not, it sets the next cursor.
+func (p *jobsPage) admits() bool {
+	p.c.Cost++
+	if p.n < p.limit && p.skipped < maxSkippedJobs && len(p.rows) < MaxJobsBytes {
+		return true
+	}
+	p.next = p.last
+	return false
+}
+
+// add appends a job with the cursor p.last. name is nil unless it is a schedule.
+func (p *jobsPage) add(j *groups.Job, name *string) {
+	proto := p.c.Proto
+	b := wire.AppendMap(p.rows, proto, jobFields+3)
+	b = appendJobFields(b, proto, p.g, j)
+	b = wire.AppendBulkString(wire.AppendBulkString(b, "revision"), jobRevision(p.g, j))
+	b = wire.AppendBulkString(b, "name")
+	if name == nil {
+		b = wire.AppendNull(b, proto)
+	} else {
+		b = wire.AppendBulkString(b, *name)
+	}
+	p.rows = wire.AppendBulkString(wire.AppendBulkString(b, "cursor"), p.last)
+	p.n++
+}
+
+func (p *jobsPage) addJobs(jobs groups.JobLister, o jobsQuery) {
+	var after groups.JobPosition
+	_, _ = binary.Decode(o.after, binary.BigEndian, &after) // the first page has none
+	jobs.Ascend(o.state, after, func(at groups.JobPosition, j groups.Job) bool {
+		if !p.admits() {
+			return false
+		}
+		p.last = fmt.Sprintf("%016x%016x%016x%016x", at[0], at[1], at[2], at[3])
+		if j.State == o.state {
+			p.add(&j, nil)
+		} else {
+			p.skipped++
+		}
+		return true
+	})
+}
+
+func (p *jobsPage) addSchedules(all *scheduled.Entries, after []byte) {
+	due, name := int64(math.MinInt64), ""
+	if after != nil {
+		due, name = int64(binary.BigEndian.Uint64(after)^1<<63), string(after[8:])+"\x00" // the smallest name after it
+	}
+	all.Ascend(due, name, func(e *scheduled.Entry) bool {
+		if !p.admits() {
+			return false
+		}
+		p.last = fmt.Sprintf("%016x%x", uint64(e.At)^1<<63, e.Name)
+		p.add(&groups.Job{State: groups.JobScheduled, Due: e.At}, &e.Name)
+		return true
+	})
+}
