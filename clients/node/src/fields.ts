@@ -1,6 +1,6 @@
 // The encoding of fields, results and progress.
 import { types } from 'node:util'
-import { isError, textOf } from './errors.js'
+import { textOf } from './errors.js'
 import { check } from './options.js'
 import type { Command } from './resp.js'
 
@@ -66,7 +66,7 @@ function rejectOpaque(key: string, value: unknown): unknown {
   if (type === 'Object' || types.isBoxedPrimitive(value) || types.isTypedArray(value)) {
     return value
   }
-  if (isError(value) || ['Map', 'Set', 'Promise'].includes(type) || Object.keys(value).length === 0) {
+  if (['Map', 'Set', 'Promise'].includes(type) || Object.keys(value).length === 0) {
     throw new TypeError(`JSON would lose the content of the ${type}${key && ` at "${key}"`}`)
   }
   return value

@@ -1,7 +1,7 @@
 import { Caller } from './caller.js'
 import { Connection, type ConnectionOptions } from './connection.js'
 import { codeOf, ignoreMissing, isOutage, namingKey, needingUpgrade, textOf, TimeoutError } from './errors.js'
-import { type Counts, isEntryId, JobFailedError, type JobStatus, parseCounts, parseStatus } from './status.js'
+import { type Counts, isEntryId, JobFailedError, type JobStatus, parseCounts, parseStatus, rawResultOf } from './status.js'
 import { pause, within } from './time.js'
 
 /** This many waits block on a connection of their own. The others poll on a shared one. */
@@ -43,7 +43,7 @@ export class Lookups {
     return reply ?? parseStatus([])
   }
 
-  async result(id: string, timeout: number, signal?: AbortSignal): Promise<string | null> {
+  async result(id: string, timeout: number, signal?: AbortSignal): Promise<Buffer | null> {
     signal?.throwIfAborted()
     const wait = new AbortController()
     const unfollow = signal && this.#follow(signal, wait)
@@ -84,9 +84,9 @@ export class Lookups {
     }
   }
 
-  #resultOf(id: string, job: JobStatus): string | null {
+  #resultOf(id: string, job: JobStatus): Buffer | null {
     if (job.state === 'done') {
-      return job.result
+      return rawResultOf(job)
     }
     const unknown = 'the group has no record of it: the ID is wrong, its schedule was cancelled, ' +
       'or the option history does not cover when it finished or became due'

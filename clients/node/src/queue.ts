@@ -6,7 +6,7 @@ import { needingUpgrade } from './errors.js'
 import { encodeFields } from './fields.js'
 import type { Ticket } from './link.js'
 import { Lookups } from './lookups.js'
-import { check, checkDuration, checkKeys, checkName, checkTimeout } from './options.js'
+import { check, checkDuration, checkFlag, checkKeys, checkName, checkTimeout } from './options.js'
 import type { Command } from './resp.js'
 import { type Counts, isEntryId, type JobStatus } from './status.js'
 import { Telemetry } from './telemetry.js'
@@ -118,10 +118,15 @@ export class Queue {
    * Waits until a job is done, also through outages, and returns its result, or null if it has none.
    * Throws JobFailedError if the job ends otherwise. The workers need the option `history`.
    */
-  async result(id: string, options: ResultOptions = {}): Promise<string | null> {
-    checkKeys('result', options, ['timeout', 'signal'])
+  result(id: string, options?: ResultOptions & { raw?: false }): Promise<string | null>
+  /** With `raw`, it returns the result's bytes, which need not be valid UTF-8. */
+  result(id: string, options: ResultOptions & { raw: true }): Promise<Buffer | null>
+  async result(id: string, options: ResultOptions & { raw?: boolean } = {}): Promise<string | Buffer | null> {
+    checkKeys('result', options, ['timeout', 'signal', 'raw'])
+    const raw = checkFlag('raw', options.raw)
     this.#checkOpen()
-    return this.#lookups.result(checkName('id', id), checkTimeout(options.timeout ?? Infinity), options.signal)
+    const result = await this.#lookups.result(checkName('id', id), checkTimeout(options.timeout ?? Infinity), options.signal)
+    return raw ? result : result?.toString() ?? null
   }
 
   /** Returns the number of jobs in each state. */

@@ -54,12 +54,20 @@ export function isEntryId(id: string): boolean {
   return /^(0|[1-9]\d{0,18})-(0|[1-9]\d{0,18})$/.test(id)
 }
 
+/** The results before decoding. They are not a field, because programs compare and serialize a JobStatus. */
+const rawResults = new WeakMap<JobStatus, Buffer | null>()
+
+/** Returns the bytes of a result from `parseStatus`. */
+export function rawResultOf(job: JobStatus): Buffer | null {
+  return rawResults.get(job) ?? null
+}
+
 /** An empty reply stands for an unknown job. */
 export function parseStatus(reply: unknown[]): JobStatus {
   const values = new Map(pairs(reply).map(([name, value]) => [String(name), value]))
   const text = (name: string) => (values.get(name) as Buffer | null)?.toString() ?? null
   const number = (name: string) => values.get(name) as number | null ?? null
-  return {
+  const job: JobStatus = {
     id: text('id'),
     state: text('state') as JobState | null ?? 'unknown',
     attempts: number('attempts'),
@@ -73,6 +81,8 @@ export function parseStatus(reply: unknown[]): JobStatus {
     redrivenAs: text('redriven-as'),
     revision: text('revision'),
   }
+  rawResults.set(job, values.get('result') as Buffer | null)
+  return job
 }
 
 /** Until the group exists, all entries are waiting. An empty reply stands for a missing stream. */

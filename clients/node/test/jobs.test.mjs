@@ -22,6 +22,11 @@ const numbered = length => Array.from({ length }, (_, n) => ({ n: String(n) }))
 const stored = async name => (await send('XRANGE', name, '-', '+')).map(([, [, n]]) => ({ n }))
 
 describe('adding', concurrently, () => {
+  test('an Error is stored with its own properties', async t => {
+    await openQueue(t, 'errors').add({ error: Object.assign(new Error('declined'), { code: 'card', status: 402 }) })
+    assert.deepEqual(await stored('errors'), [{ n: '{"code":"card","status":402}' }])
+  })
+
   for (const [name, rights] of [['transactions', '+@all'], ['pipelines', '+xadd']]) {
     test(`addMany keeps the order through lost replies, with ${name}`, async t => {
       await send('ACL', 'SETUSER', name, 'on', '>secret', '~*', rights)
@@ -109,6 +114,15 @@ describe('results', concurrently, () => {
     assert.equal(getEventListeners(signal, 'abort').length, 0)
     assert.ok((await send('CLIENT', 'LIST')).match(/user=waiter/g).length <= 6)
     assert.deepEqual(await queue.counts(), { waiting: 0, running: 0, retrying: 0, parked: 0, scheduled: 0, dead: 0, done: 100 })
+  })
+
+  test('a raw result keeps its bytes', async t => {
+    const [queue, bytes] = [openQueue(t, 'raw'), Buffer.from([0x61, 0xff])]
+    startWorker(t, 'raw', { history }, job => job.fields.empty ? undefined : bytes)
+    const id = await queue.add({ n: 1 })
+    assert.deepEqual(await queue.result(id, { raw: true }), bytes)
+    assert.equal(await queue.result(id), 'a\ufffd')
+    assert.equal(await queue.result(await queue.add({ empty: 1 }), { raw: true }), null)
   })
 
   test('a wait ends with its timeout, its signal or the queue', async t => {
