@@ -121,6 +121,8 @@ func (n *node) Commands() (v *commands.View) {
 	return v
 }
 
+func (n *node) TryCommands() *commands.View { return n.Commands() }
+
 func (n *node) Applied() (index uint64) {
 	n.WithWriteLock(func() { index = n.index })
 	return index
