@@ -105,11 +105,15 @@ func (f *Findings) readPacks(dir string) error {
 	for _, packErr := range errs {
 		f.Packs.Damage = append(f.Packs.Damage, packErr.Error())
 	}
-	if len(errs) > 0 {
-		return fmt.Errorf("%w. Start the node, and run millrace drop-lost: it lists the entries that cannot be repaired, and offers to delete them. "+
-			"If the node does not start, restore a backup, or run millrace recover", errs[0])
+	err = tiered.Missing(missing)
+	switch {
+	case len(errs) == 0:
+		return err
+	case err != nil:
+		return fmt.Errorf("%w, and %w", errs[0], err)
 	}
-	return tiered.Missing(missing)
+	return fmt.Errorf("%w. Start the node, and run millrace drop-lost: it lists the entries that cannot be repaired, and offers to delete them. "+
+		"If the node does not start, restore a backup, or run millrace recover", errs[0])
 }
 
 // findReferenced returns the packs that snapshots reference but no file contains, and the numbers of the files that contain the other
