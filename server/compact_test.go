@@ -142,6 +142,24 @@ func TestCompactSucceedsOnlyOnAllReplicas(t *testing.T) {
 	}
 }
 
+func TestCompactSucceedsWhileLeadersMove(t *testing.T) {
+	t.Parallel()
+	tr := newTrio(t, "1gb")
+	c := tr.dial(0)
+	secrets := deleteSecrets(t, c, []string{"XDEL $ 2-1"})
+	moving := tr.dial(0)
+	for _, to := range []int{1, 2} {
+		must.OK(t, c.SendLines("MILLRACE COMPACT"))
+		moving.Must(t, "MILLRACE TRANSFER 1 "+tr.nodes[to].disk.DataDir.Node().ID)
+		if reply := fmt.Sprint(c.Next()); !strings.HasPrefix(reply, "OK") {
+			t.Fatal(reply)
+		}
+	}
+	for i := range tr.nodes {
+		wantErased(t, tr.mem, tr.dir(i), secrets)
+	}
+}
+
 // After a restart, Raft takes no snapshot of a group until it has applied an entry.
 func TestCompactErasesTheLogOfARestartedCluster(t *testing.T) {
 	t.Parallel()

@@ -22,6 +22,9 @@ const (
 	phaseWithin = 24 * time.Hour
 	// catchUpWithin limits the wait for a Raft group's committed entries.
 	catchUpWithin = 30 * time.Second
+	// maxRounds and roundPause limit the wait for a partition's next leader.
+	maxRounds  = 10
+	roundPause = time.Second
 )
 
 // The calls that run a phase on a node. Each returns the partitions that it has covered.
@@ -85,7 +88,7 @@ func (c *Compactor) runInCluster(ctx context.Context) error {
 			return fmt.Errorf("node %s is down: start it, or remove it from the cluster", commands.NodeID(node))
 		}
 	}
-	rewritten := rewrite.All(ctx, c.peers, before.nodes, rpc.None{})
+	rewritten := before.rewriteAll(ctx, func() []result { return rewrite.All(ctx, c.peers, before.nodes, rpc.None{}) })
 	purged := purge.All(ctx, c.peers, before.nodes, rpc.None{})
 	for _, r := range slices.Concat(rewritten, purged) {
 		if errors.Is(r.Err, rpc.ErrUnknownMethod) {
@@ -126,6 +129,19 @@ func (c *Compactor) placement(ctx context.Context) (p placement, err error) {
 }
 
 type result = rpc.Result[[]uint32]
+
+// rewriteAll repeats the first phase until it has failed or covered every partition. Leaders move
+// without any failure, for example after a node has joined.
+func (p placement) rewriteAll(ctx context.Context, round func() []result) (all []result) {
+	for range maxRounds {
+		all = append(all, round()...)
+		failed := slices.ContainsFunc(all, func(r result) bool { return r.Err != nil })
+		if failed || p.coveredBy(all, nil) || !syncx.Sleep(ctx, roundPause) {
+			break
+		}
+	}
+	return all
+}
 
 // coveredBy reports whether each partition was rewritten on some node, and purged on all of its nodes.
 func (p placement) coveredBy(rewritten, purged []result) bool {

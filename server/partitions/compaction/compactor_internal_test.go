@@ -1,7 +1,9 @@
 package compaction
 
 import (
+	"errors"
 	"testing"
+	"testing/synctest"
 
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
@@ -29,5 +31,31 @@ func TestEveryReplicaMustBeCovered(t *testing.T) {
 		if got := p.coveredBy(row.rewritten, row.purged); got != row.want {
 			t.Errorf("%s: %v", row.name, got)
 		}
+	}
+}
+
+func TestRewriteFollowsALeaderThatMoves(t *testing.T) {
+	p := placement{partitions: []meta.Partition{{Number: 0}, {Number: 1}}}
+	first, second := result{Node: 1, Value: []uint32{0}}, result{Node: 2, Value: []uint32{1}}
+	for _, row := range []struct {
+		name    string
+		rounds  []result // the last repeats
+		ran     int
+		covered bool
+	}{
+		{"moved", []result{first, first, second}, 3, true},
+		{"no leader", []result{first}, maxRounds, false},
+		{"failed", []result{first, {Node: 2, Err: errors.New("disk full")}}, 2, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ran := 0
+			all := p.rewriteAll(t.Context(), func() []result {
+				ran++
+				return []result{row.rounds[min(ran, len(row.rounds))-1]}
+			})
+			if covered := p.coveredBy(all, nil); ran != row.ran || covered != row.covered {
+				t.Errorf("%s: %d rounds, covered %v; want %d, %v", row.name, ran, covered, row.ran, row.covered)
+			}
+		})
 	}
 }

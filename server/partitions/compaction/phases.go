@@ -19,10 +19,12 @@ func (c *Compactor) rewrite(ctx context.Context) (covered []uint32, err error) {
 		if !pt.Leads() {
 			continue
 		}
-		if err := c.rewriteOne(ctx, pt); err != nil {
+		switch err := c.rewriteOne(ctx, pt); {
+		case err == nil:
+			covered = append(covered, uint32(pt.ID))
+		case pt.Leads(): // otherwise the next leader continues
 			return nil, fmt.Errorf("partition %s: %w", pt.ID, err)
 		}
-		covered = append(covered, uint32(pt.ID))
 	}
 	return covered, nil
 }
