@@ -141,6 +141,39 @@ func TestNodeStartsAgainAfterReportingDamage(t *testing.T) {
 	})
 }
 
+func TestNodeStartsAgainAfterReportingDamageOnAFullDisk(t *testing.T) {
+	setup := []string{"XQ.SET s GROUP g FILTER f *"}
+	loseOnDiskWith := func(s *site, free int64) {
+		s.run("SETRANGE large 1000000 x") // a snapshot needs 1 MB, and three are reserved
+		s.run("XREADGROUP GROUP g c COUNT 300 STREAMS s >")
+		must.OK(s.t, s.disk.Remove(s.packFiles()[0]))
+		s.disk.SetLimit(s.disk.Used() + free)
+		s.awaitWarning("pack files")
+		time.Sleep(3 * time.Second)
+	}
+	inBubble(t, "space for one snapshot", setup, func(t *testing.T, s *site) {
+		loseOnDiskWith(s, 2_000_000)
+		s.kill()
+		s.disk.SetLimit(1 << 40)
+		must.OK(t, s.start())
+		wantNumbers(t, "the group", s.readAll("s", "g"), 301, 600)
+	})
+	inBubble(t, "no space", setup, func(t *testing.T, s *site) {
+		loseOnDiskWith(s, 100_000)
+		if s.finding("unsafe-to-stop") == "" {
+			t.Error("health does not warn against a stop")
+		}
+		s.disk.SetLimit(1 << 40)
+		time.Sleep(3 * time.Second)
+		if text := s.finding("unsafe-to-stop"); text != "" {
+			t.Errorf("with free space, health says %q", text)
+		}
+		s.kill()
+		must.OK(t, s.start())
+		wantNumbers(t, "the group", s.readAll("s", "g"), 301, 600)
+	})
+}
+
 func TestRestartRebuildsWhatTheLogStillHas(t *testing.T) {
 	for name, saves := range map[string][]string{"after the newest snapshot": nil, "after the older snapshot": {"SAVE"}} {
 		for _, found := range []bool{true, false} {

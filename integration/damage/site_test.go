@@ -147,11 +147,13 @@ func (s *site) decode(command string, to any) {
 }
 
 // warning returns the text of the health warning about pack files, or "".
-func (s *site) warning() string {
+func (s *site) warning() string { return s.finding("old-entries-damaged") }
+
+func (s *site) finding(kind overview.Kind) string {
 	var r overview.Report
 	s.decode("MILLRACE OVERVIEW", &r)
 	for _, f := range r.Findings {
-		if f.Kind == "old-entries-damaged" {
+		if f.Kind == kind {
 			return f.Text
 		}
 	}

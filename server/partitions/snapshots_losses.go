@@ -2,6 +2,7 @@ package partitions
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
@@ -14,8 +15,8 @@ func (s *Snapshotter) takeForLosses(ctx context.Context, begin func() bool) erro
 	if s.set.Follows() { // a standby rebuilds its packs from the archive
 		return nil
 	}
-	taken := s.set.Packer.LossSnapshotDue()
-	if space := s.set.space.budget.Load(); taken == nil || space.free <= space.snapshots || s.set.anyExporting() {
+	taken, versions := s.set.Packer.LossSnapshotDue(), s.slotVersions()
+	if taken == nil || s.lossSnapshotBlocked() {
 		return nil
 	}
 	draining, cancel := context.WithTimeout(ctx, drainWithin)
@@ -27,10 +28,37 @@ func (s *Snapshotter) takeForLosses(ctx context.Context, begin func() bool) erro
 		return nil
 	}
 	err := s.take(s.set.All())
-	if err == nil {
+	if err == nil && slices.Equal(versions, s.slotVersions()) { // take skips a partition that has begun to export slots
 		taken()
 	}
 	return err
+}
+
+func (s *Snapshotter) slotVersions() (versions []uint64) {
+	for _, pt := range s.set.All() {
+		versions = append(versions, pt.Ownership().Version)
+	}
+	return versions
+}
+
+// lossSnapshotBlocked reports whether the snapshots must wait for disk space, or for a slot migration
+// to pause. Those that a restart needs may use the space that is reserved for deleting data.
+func (s *Snapshotter) lossSnapshotBlocked() bool {
+	space := s.set.space.budget.Load()
+	needed := space.snapshots
+	if s.set.LogNeedsLostPacks() {
+		needed = space.largest
+	}
+	return space.free <= needed || s.set.anyExporting()
+}
+
+// LogNeedsLostPacks reports whether a restart could fail until the node has taken a snapshot. Slot
+// migrations pause for that snapshot.
+func (s *Set) LogNeedsLostPacks() bool { return !s.Follows() && s.Packer.LogNeedsLostPacks() }
+
+// UnsafeToStop reports whether the snapshot that a restart needs cannot be taken now.
+func (s *Snapshotter) UnsafeToStop() bool {
+	return s.set.LogNeedsLostPacks() && (s.lossSnapshotBlocked() || s.Stats().Failed)
 }
 
 // BeforeStop takes a snapshot if the log could not be replayed without packs that are lost, including

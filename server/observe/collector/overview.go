@@ -102,6 +102,7 @@ func (c *Collector) OwnOverview() overview.Node {
 		Differing: f.Total().Differing, Unsaved: f.Total().Unsaved, Clients: f.Clients.Connected,
 		Backups: f.Backups.BackupStatus, Archive: f.Archive.ArchiveStatus, ColdEntries: f.Packs.ColdEntries, Clocks: f.Clocks,
 	}
+	o.UnsafeToStop = c.o.Partitions.Snapshotter.UnsafeToStop()
 	_, o.Level = c.o.Partitions.Levels()
 	if f.Running >= overview.LongCommand {
 		o.Running = f.Running.Seconds()

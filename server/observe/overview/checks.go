@@ -55,6 +55,10 @@ var checks = []check{
 			"has "+display.Count(n.Differing, "replica", "replicas")+" that diverged from the other replicas",
 			"The node repairs them automatically. Keep its log and report this as a bug.")
 	})},
+	{"unsafe-to-stop", bad, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.UnsafeToStop, "may not start again if it stops now: its log can need lost pack files until it has taken a snapshot",
+			"Keep it running until this warning ends. The snapshot needs free disk space, and a pause in any split or merge, which is automatic.")
+	})},
 	{"old-entries-damaged", bad, eachNode((*Report).checkColdEntries)},
 	{"retention-zero", bad, (*Report).checkZeroLimits},
 	{"disk-slow", fault, eachNode(func(_ *Report, n *Node) Finding {

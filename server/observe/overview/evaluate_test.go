@@ -160,6 +160,7 @@ func TestFindings(t *testing.T) {
 		{"disk-low", "Node b:1 has 0 bytes of free disk space", func(r shop) { r.Nodes[1].DiskLow = true }, func(r shop) { r.Nodes[1].DiskLow = true; refuse(r, overview.Facts{DiskFull: true}, 1) }},
 		{"disk-low", "writes will be rejected in 9 hours.", func(r shop) { r.Nodes[1].DiskLow = true; fills(r, 1) }, func(r shop) { fills(r, 1) }},
 		{"disk-fills", "Node b:1 will run out of disk space in 9 hours at the current rate. Free space: 52 GB.", func(r shop) { fills(r, 1) }, func(r shop) { fills(r, 1); refuse(r, overview.Facts{DiskFull: true}, 1) }},
+		{"unsafe-to-stop", "Node b:1 may not start again if it stops now", func(r shop) { r.Nodes[1].UnsafeToStop = true }, none},
 		{"old-entries-damaged", "Node b:1 cannot read 9 entries in corrupt or missing pack files", func(r shop) {
 			r.Nodes[1].ColdEntries = stats.ColdEntries{Damaged: 1, LostEntries: 9, Lost: []stats.LostRange{{Stream: "s", First: "1-1", Last: "5-1", Entries: 5}}}
 		}, none},

@@ -26,6 +26,8 @@ func (r *Report) checkColdEntries(n *Node) Finding {
 	}
 	remedy := "Put the files back if you can, or delete these entries for good with " + command + "."
 	switch {
+	case n.UnsafeToStop:
+		remedy = "The next step follows once the node has taken a snapshot."
 	case slices.ContainsFunc(cold.Lost, func(l stats.LostRange) bool { return l.InLog }):
 		remedy = "Restart the node soon: its log can still rebuild entries. Delete any that remain lost with " + command + "."
 	case !r.Standalone:

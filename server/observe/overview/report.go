@@ -74,6 +74,8 @@ type Node struct {
 	Archive      stats.ArchiveStatus `json:"archive,omitzero"`
 	Clocks       stats.Clocks        `json:"clocks,omitzero"`
 	ColdEntries  stats.ColdEntries   `json:"old_entries,omitzero"`
+	// UnsafeToStop is true while the log may need lost packs, and no snapshot can be taken.
+	UnsafeToStop bool `json:"unsafe_to_stop,omitempty"`
 	// DiskFull is when the disk will be full at the growth rate of the last hours. It is zero if that is unknown or far off.
 	DiskFull time.Time `json:"disk_full_at,omitzero"`
 	// Running is how long a command or script has been blocking a partition, from LongCommand on.

@@ -44,6 +44,8 @@ type readiness struct {
 	Applied  [2]uint64        `json:"applied,omitzero"` // applied indexes of the source and the target
 	Clock    int64            `json:"clock,omitempty"`  // the target's clock in Unix ms, if the node leads the target
 	Together []hashslot.Range `json:"whole,omitempty"`  // slot ranges whose keys are used together by scripts
+	// NeedsSnapshot pauses the migration, during which the source takes none.
+	NeedsSnapshot bool `json:"needs_snapshot,omitempty"`
 }
 
 type splitRequest struct {
@@ -79,6 +81,7 @@ func (r *Resharder) handlePrepare(ctx context.Context, _ mesh.Identity, q batchR
 		return a, err
 	}
 	a.Together = r.CrossSlotUse.ScriptRuns()
+	a.NeedsSnapshot = r.Replicas.LogNeedsLostPacks()
 	if source, target := r.replica(m.From), r.replica(m.To); source != nil && target != nil {
 		a.HasBoth, a.Applied = true, [2]uint64{source.Applied(), target.Applied()}
 		if target.Leads() {

@@ -10,7 +10,7 @@ import (
 
 func TestCallsKeepTheirWireFormat(t *testing.T) {
 	together := []hashslot.Range{{First: 1, End: 9}}
-	rpctest.Golden(t, prepareBatch, batchRequest{3, 4}, readiness{true, [2]uint64{5, 6}, 7, together})
+	rpctest.Golden(t, prepareBatch, batchRequest{3, 4}, readiness{true, [2]uint64{5, 6}, 7, together, false})
 	rpctest.Golden(t, saveBatch, batchRequest{3, 4}, rpc.None{})
 	rpctest.Golden(t, awaitVersion, batchRequest{3, 4}, rpc.None{})
 	rpctest.Golden(t, splitPoint, splitRequest{2, []hashslot.Range{}}, splitResponse{8192})

@@ -192,6 +192,8 @@ func (mi *migration) prepare(ctx context.Context, source keyspace.Ownership) err
 		case result.Err != nil && (slices.Contains(needed, node) || !errors.Is(result.Err, rpc.ErrNotReady)):
 			return fmt.Errorf("node %s is not responding: %w", meta.FormatID(node), result.Err)
 		case !slices.Contains(needed, node):
+		case a.NeedsSnapshot:
+			return fmt.Errorf("node %s must take a snapshot, because it has lost pack files", meta.FormatID(node))
 		case !a.HasBoth:
 			return fmt.Errorf("node %s does not have replicas of both partitions %d and %d", meta.FormatID(node), mi.From, mi.To)
 		case a.Applied[0] == 0 || a.Applied[0]+maxBehind < ends[0] || a.Applied[1]+maxBehind < ends[1]:

@@ -92,6 +92,7 @@ type world struct {
 	state    atomic.Pointer[meta.State]
 	replicas [3]*replica
 	down     atomic.Bool // node 2
+	damaged  atomic.Bool // the logs need lost packs
 	leader   *reshard.Resharder
 }
 
@@ -114,6 +115,7 @@ func (w *world) UpNodes() []uint64 {
 	}
 	return []uint64{1, 2}
 }
+func (w *world) LogNeedsLostPacks() bool                                              { return w.damaged.Load() }
 func (*world) Follows() bool                                                          { return false }
 func (*world) AwaitVersion(context.Context, replication.PartitionID, uint64) error    { return nil }
 func (*world) PauseBroadcasts(context.Context, replication.PartitionID, uint64) error { return nil }
@@ -175,6 +177,21 @@ func TestSplitWaitsForAVoterThatIsDown(t *testing.T) {
 			t.Errorf("obstacle %q, stalled %v, %d keys are left", reason, stalled, w.replicas[0].keys())
 		}
 		w.down.Store(false)
+		w.run(t)
+		w.expectHalves(t)
+	})
+}
+
+func TestSplitPausesForTheSnapshotAfterALoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := splitting(t)
+		w.replicas[0].proposed = func([][]byte) { w.damaged.Store(true) } // after the first batch
+		w.run(t)
+		if source := w.replicas[0].Ownership(); source.HasPendingExport() || source.Version != 1 {
+			t.Errorf("the source is %+v, want it free to take a snapshot after one batch", source)
+		}
+		w.replicas[0].proposed = nil
+		w.damaged.Store(false)
 		w.run(t)
 		w.expectHalves(t)
 	})

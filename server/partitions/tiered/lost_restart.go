@@ -57,6 +57,30 @@ type lossSnapshots struct {
 	taken   int
 }
 
+// count returns the number of snapshots since the losses had this version.
+func (l *lossSnapshots) count(version uint64) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.version != version {
+		l.version, l.taken = version, 0
+	}
+	return l.taken
+}
+
+func (l *lossSnapshots) add(version uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.version == version {
+		l.taken++
+	}
+}
+
+// LogNeedsLostPacks reports whether a restart could fail until all partitions have a new snapshot.
+func (p *Packer) LogNeedsLostPacks() bool {
+	lost, version := p.store.damaged.losses()
+	return len(lost) > 0 && p.lossSnapshots.count(version) == 0 && !p.rebuildsAll(lost)
+}
+
 // LossSnapshotDue returns nil unless lost packs call for a snapshot of all partitions: so that the node can
 // restart, or to delete those that no stream uses. The caller must first wait for the log entries in
 // flight, which may not declare the losses, and must call taken after a successful snapshot.
@@ -65,26 +89,13 @@ func (p *Packer) LossSnapshotDue() (taken func()) {
 	if len(lost) == 0 {
 		return nil
 	}
-	done := &p.lossSnapshots
-	done.mu.Lock()
-	if done.version != version {
-		done.version, done.taken = version, 0
-	}
-	n := done.taken
-	done.mu.Unlock()
 	s := p.surveyed.Load()
 	unused := s != nil && s.version == version && !s.usesLostPacks()
 	// One snapshot may have been for the restart, and an older one's packs may be unknown.
-	if !(n == 0 && !p.rebuildsAll(lost) || unused && n < snapshot.Retained+2) {
+	if !p.LogNeedsLostPacks() && !(unused && p.lossSnapshots.count(version) < snapshot.Retained+2) {
 		return nil
 	}
-	return func() {
-		done.mu.Lock()
-		defer done.mu.Unlock()
-		if done.version == version {
-			done.taken++
-		}
-	}
+	return func() { p.lossSnapshots.add(version) }
 }
 
 func (p *Packer) rebuildsAll(lost map[*packs.Record]loss) bool {
