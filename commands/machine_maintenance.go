@@ -189,11 +189,13 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	}
 	c.gaps().beforeMaintenance(c, name, s)
 	t.forget -= c.DB.Forget(k, c.Now, t.forget)
+	allowed := t.entries
 	addScheduled(c, name, k, s, t)
 	idle := dropIdle(c, name, s, t)
 	s.ClearMaintenanceRequest()
 	s.RequestMaintenance(maintainRules(c, name, s, t))
 	retainEntries(c, name, s)
+	pruneNames(c, s, allowed-t.entries, t)
 	expireRecords(c, s, t)
 	s.RequestMaintenance(idle)
 }
@@ -229,7 +231,7 @@ func addScheduled(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue
 			continue // the stream has exhausted its IDs
 		}
 		addEntry(c, name, k, s, id, slices.Clone(e.Fields), &trimOptions{})
-		recordName(s, e.Name, id)
+		recordName(c, s, e.Name, id)
 		t.entries--
 		t.bytes -= bytesOf(e.Fields)
 	}

@@ -46,26 +46,6 @@ func recordDeletedConsumer(c *Call, g *groups.Group, consumer groups.ConsumerID)
 	})
 }
 
-// recordName lets XQ.JOB find the entry that a schedule has added.
-func recordName(s *keyspace.StreamValue, name string, id streams.ID) {
-	s.EachGroup(func(group string, g *groups.Group) bool {
-		if g.Policy().History > 0 {
-			s.GroupForWrite([]byte(group)).NameJob(s.Stream, name, id)
-		}
-		return true
-	})
-}
-
-// forgetName keeps an earlier job from being taken for that of a new schedule with the same name.
-func forgetName(s *keyspace.StreamValue, name string) {
-	s.EachGroup(func(group string, g *groups.Group) bool {
-		if _, ok := g.NamedJob(name); ok {
-			s.GroupForWrite([]byte(group)).ForgetName(name)
-		}
-		return true
-	})
-}
-
 // expireRecords enforces HISTORY and HISTORYBYTES for the groups of a stream, and schedules the next pass.
 func expireRecords(c *Call, s *keyspace.StreamValue, t *streamMaintenance) {
 	s.EachGroup(func(name string, g *groups.Group) bool {

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"strconv"
@@ -171,6 +172,7 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 func finishDead(c *Call, q *queueGroup, p groups.Pending, deadID streams.ID) int64 {
 	q.FinishDead(p, c.Now, deadID)
 	q.Tally().Dead++
+	pruneNamesLater(c, q.s)
 	if q.s.Retention() != nil {
 		dropAcked(c, q.key, q.s, []streams.ID{p.ID})
 		q.find = entryFinder{s: q.s.Stream} // the old finder may point at the removed entry
@@ -186,6 +188,13 @@ func (q *queueGroup) reportOf(c *Call, p groups.Pending, consumer string, r rele
 		reason = "expired"
 	} else if r.count == math.MaxInt64 {
 		reason = "fatal"
+	}
+	if c.Level >= feature.LateDeadLetters && p.Owner == groups.NoOwner && !r.expired {
+		attempts, recorded := groups.LastFailure(q.Group, p)
+		r.text = cmp.Or(r.text, recorded)
+		if attempts >= 0 {
+			p.Count = attempts
+		}
 	}
 	text := r.text[:min(len(r.text), maxDeadError)]
 	if c.Level >= feature.WholeCharacters {

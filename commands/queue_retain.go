@@ -148,6 +148,7 @@ func noteTrimmed(c *Call, name []byte) {
 
 // retainLater schedules a retention pass, because some entries may have become acknowledged by all groups.
 func retainLater(c *Call, s *keyspace.StreamValue) {
+	pruneNamesLater(c, s)
 	if s.Retention() != nil {
 		s.RequestMaintenance(c.Now)
 	}

@@ -65,7 +65,7 @@ func FindIDs(cmd *Command, args [][]byte) IDList {
 		return IDList{Step: 1}
 	}
 	if cmd.Name == xqAck.Name {
-		return IDList{First: 3, End: len(args), Step: 2}
+		return IDList{First: 3, End: 3 + 2*len(ids), Step: 2}
 	}
 	first := cap(args) - cap(ids) // ids is a part of args
 	uncounted := []string{xack.Name, xdel.Name, xclaim.Name, xidmprecord.Name, xqAbort.Name}

@@ -73,6 +73,9 @@ func noteAcked(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Grou
 		g.Tally().Acked += uint64(len(ids))
 	}
 	dropAcked(c, c.Args[1], s, ids)
+	if len(ids) > 0 {
+		pruneNamesLater(c, s)
+	}
 	switch n := int64(len(ids)); {
 	case n == 0:
 	case g.Rules() != nil && g.Policy().Queue():

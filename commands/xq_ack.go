@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -12,17 +13,21 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XQ.ACK key group id result [id result ...]: like XACK, with a result for each job.
+// XQ.ACK key group id result [id result ...] [DROPPED]: like XACK, with a result for each job.
 var xqAck = Parsed(Command{
-	Name: "xq.ack", Syntax: "XQ.ACK key group id result [id result ...]",
+	Name: "xq.ack", Syntax: "XQ.ACK key group id result [id result ...] [DROPPED]",
 	Summary: "Acknowledges jobs with their results, and returns the number acknowledged.",
 	Differences: "A result has at most 64 KiB, and is kept only if the queue has HISTORY. The first acknowledgment wins: a job that is " +
-		"finished or cancelled is not counted, and keeps its state.",
+		"finished or cancelled is not counted, and keeps its state. `DROPPED` records that the results were too large to store: pass empty ones. " +
+		"That option needs 0.7, and never raises the feature level.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of pending entries and records.",
-	Level: feature.JobRecords,
+	Level:       feature.JobRecords,
+	History:     [][2]string{{"0.7.0", "Added the `DROPPED` option."}},
+	Forms:       []Form{{Name: "XQ.ACK with DROPPED", Level: feature.DroppedResults, Is: hasDropped, KeepsLevel: true}},
+	FormerCheck: checkDropped,
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "block", Multiple: true, Args: []Argument{
 		{Name: "id", Type: "string"}, {Name: "result", Type: "string"},
-	}}},
+	}}, {Name: "dropped", Type: "pure-token", Token: "DROPPED", Optional: true, Since: "0.7.0"}},
 	Arity: -5, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:        OneKey(1, "RW", "update"),
 	Class:       Log,
@@ -47,9 +52,26 @@ func checkLength(what string, text []byte, limit int) error {
 	return nil
 }
 
+var errUnpairedID = fmt.Errorf("%w: each ID needs a result", ErrSyntax)
+
+func hasDropped(args [][]byte) bool {
+	return len(args)%2 == 0 && EqualFold(args[len(args)-1], "dropped")
+}
+
+// checkDropped returns the error of version 0.6.0 for DROPPED, if the log is at its level.
+func checkDropped(c *Call, args [][]byte) error {
+	if c.BelowLevel(feature.DroppedResults) && hasDropped(args) {
+		return errUnpairedID
+	}
+	return nil
+}
+
 func parseXQAck(args [][]byte) (ids [][]byte, err error) {
+	if hasDropped(args) {
+		args = args[:len(args)-1]
+	}
 	if len(args)%2 == 0 {
-		return nil, fmt.Errorf("%w: each ID needs a result", ErrSyntax)
+		return nil, errUnpairedID
 	}
 	for job := range slices.Chunk(args[3:], 2) {
 		ids = append(ids, job[0])
@@ -86,6 +108,9 @@ func checkResultsFit(c *Call, s *keyspace.StreamValue) error {
 }
 
 func runXQAck(c *Call, ids [][]byte) error {
+	if err := checkDropped(c, c.Args); err != nil { // an older version logged it in a transaction
+		return err
+	}
 	k, s, err := c.streamOrMiss(c.Args[1])
 	if err != nil {
 		return err
@@ -100,8 +125,13 @@ func runXQAck(c *Call, ids [][]byte) error {
 			if result == nil {
 				result = []byte{} // nil means no result
 			}
-			if id, _ := streams.ParseID(a, 0); acknowledge(c, g, id, result) {
-				acked = append(acked, id)
+			id, _ := streams.ParseID(a, 0)
+			if !acknowledge(c, g, id, result) {
+				continue
+			}
+			acked = append(acked, id)
+			if hasDropped(c.Args) {
+				groups.DropResult(g, id)
 			}
 		}
 		noteAcked(c, k, s, g, acked)

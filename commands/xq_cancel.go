@@ -3,6 +3,7 @@ package commands
 import (
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -17,10 +18,18 @@ var xqCancel = Command{
 	Keys:  OneKey(1, "RW", "delete"),
 	Class: Log,
 	Run:   runXQCancel,
-	Quiet: func(c *Call) bool {
-		s, known := c.quietStream(c.Args[1])
-		return known && (s == nil || !slices.ContainsFunc(c.Args[2:], func(name []byte) bool { return s.Scheduled().Get(string(name)) != nil }))
-	},
+	Quiet: quietXQCancel,
+}
+
+func quietXQCancel(c *Call) bool {
+	s, known := c.quietStream(c.Args[1])
+	forgets := topic.ParseNote(c.Note).Cancel == topic.ForgetNames
+	return known && (s == nil || !slices.ContainsFunc(c.Args[2:], func(name []byte) bool {
+		if forgets {
+			return knowsName(s, string(name))
+		}
+		return s.Scheduled().Get(string(name)) != nil
+	}))
 }
 
 func runXQCancel(c *Call) error {
@@ -28,17 +37,28 @@ func runXQCancel(c *Call) error {
 	if err != nil {
 		return err
 	}
-	n := int64(0)
-	if s != nil && c.Applying {
-		for _, name := range c.Args[2:] {
-			if s.Cancel(string(name)) {
-				n++
-			}
+	step, n := topic.ParseNote(c.Note).Cancel, int64(0)
+	if step == topic.ItemizeCancel {
+		c.Out = wire.AppendArray(c.Out, len(c.Args)-2)
+	}
+	for _, name := range c.Args[2:] {
+		before := n
+		switch {
+		case s == nil || !c.Applying:
+		case step == topic.ForgetNames:
+			forgetName(s, string(name))
+		case s.Cancel(string(name)):
+			n++
+		}
+		if step == topic.ItemizeCancel {
+			c.Out = wire.AppendInt(c.Out, n-before)
 		}
 	}
 	if n > 0 {
 		c.DB.Touch(k)
 	}
-	c.Out = wire.AppendInt(c.Out, n)
+	if step != topic.ItemizeCancel {
+		c.Out = wire.AppendInt(c.Out, n)
+	}
 	return nil
 }

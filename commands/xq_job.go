@@ -14,20 +14,30 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XQ.JOB key group <id [BLOCK milliseconds [SINCE revision]] | NAME name>: the state of a job in a work queue.
+// XQ.JOB key group <id | NAME name> [ORNEW | BLOCK milliseconds [SINCE revision]]: the state of a job in a work queue.
 var xqJob = Parsed(Command{
-	Name: "xq.job", Syntax: "XQ.JOB key group <id [BLOCK milliseconds [SINCE revision]] | NAME name>",
+	Name: "xq.job", Syntax: "XQ.JOB key group <id [ORNEW | BLOCK milliseconds [SINCE revision]] | NAME name [ORNEW]>",
 	Summary: "Returns the state of a job in a work queue, with its error, progress or result.",
-	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
-		"and `revision`. What does not apply is null. `NAME` selects a schedule or, with HISTORY, the latest job that it has added. " +
+	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as`, " +
+		"`revision` and `result-dropped`. What does not apply is null. `NAME` selects a schedule, or the latest job that it has added. " +
+		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it. " +
 		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
 		"(0 for none), and in MULTI and scripts, it returns the current state. See [Job status and results](jobs.md).",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
-	Level: feature.JobRecords,
+	Level:   feature.JobRecords,
+	History: [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}},
+	Forms:   []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew, KeepsLevel: true}},
+	FormerCheck: func(c *Call, args [][]byte) (err error) {
+		if c.BelowLevel(feature.JobNames) {
+			_, err = parseJobSelector(args)
+		}
+		return err
+	},
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "oneof", Args: []Argument{
 		{Name: "id", Type: "string"}, {Name: "name", Type: "string", Token: "NAME"},
 	}},
 		{Name: "milliseconds", Type: "integer", Token: "BLOCK", Optional: true}, {Name: "revision", Type: "string", Token: "SINCE", Optional: true},
+		{Name: "ornew", Type: "pure-token", Token: "ORNEW", Optional: true, Since: "0.7.0"},
 	},
 	Arity: -4, Flags: ReadOnly | Blocking, Categories: CatRead | CatStream | CatSlow | CatBlocking,
 	Keys:     OneKey(1, "RO", "access"),
@@ -43,13 +53,32 @@ type jobQuery struct {
 	id     streams.ID
 	byName bool
 	name   []byte
+	orNew  bool
 
 	block, hasSince bool
 	timeout         time.Duration
 	since           []byte
 }
 
-func parseXQJob(args [][]byte) (o jobQuery, err error) {
+func hasOrNew(args [][]byte) bool {
+	length := 5
+	if len(args) > 3 && EqualFold(args[3], "name") {
+		length++
+	}
+	return len(args) == length && EqualFold(args[length-1], "ornew")
+}
+
+func parseXQJob(args [][]byte) (jobQuery, error) {
+	if !hasOrNew(args) {
+		return parseJobSelector(args)
+	}
+	o, err := parseJobSelector(args[:len(args)-1])
+	o.orNew = true
+	return o, err
+}
+
+// parseJobSelector parses the arguments that version 0.6.0 has.
+func parseJobSelector(args [][]byte) (o jobQuery, err error) {
 	o.byName, o.block = EqualFold(args[3], "name"), blocksForJob(args)
 	o.hasSince = o.block && len(args) == 8 && EqualFold(args[6], "since")
 	switch {
@@ -71,8 +100,16 @@ func parseXQJob(args [][]byte) (o jobQuery, err error) {
 }
 
 func runXQJob(c *Call, o jobQuery) error {
-	c.skipsExpired = c.skipsExpired || c.Woken // a waiter for a job cannot log the expiry
+	c.skipsExpired = c.skipsExpired || c.Woken     // a waiter for a job cannot log the expiry
+	if o.orNew && c.BelowLevel(feature.JobNames) { // an older version logged it in a transaction
+		_, err := parseJobSelector(c.Args)
+		return err
+	}
 	s, g, err := workQueueOf(c)
+	if err != nil && o.orNew && s != nil {
+		o.appendEarly(c, s, g)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -83,25 +120,35 @@ func runXQJob(c *Call, o jobQuery) error {
 	if j.State == groups.JobRunning && !o.block && mustStartAckWait(c) {
 		return ErrExpired
 	}
-	c.Out = wire.AppendMap(c.Out, c.Proto, jobFields+1)
-	c.Out = appendJobFields(c.Out, c.Proto, g, &j)
-	appendField(c, "revision")
-	c.Out = wire.AppendBulkString(c.Out, jobRevision(g, &j))
+	c.Out = appendJob(c.Out, c, g, &j, 0)
 	return nil
 }
 
-// workQueueOf looks up the key and the group that are a read's first arguments.
+// appendEarly replies for a group that no worker has set up yet. g may be nil.
+func (o *jobQuery) appendEarly(c *Call, s *keyspace.StreamValue, g *groups.Group) {
+	if g == nil {
+		g = newQueue()
+	}
+	j := o.find(c, s, g)
+	if j.State != groups.JobScheduled && j.State != groups.JobWaiting {
+		j = groups.Job{ID: o.id, Attempts: -1}
+	}
+	c.Out = appendJob(c.Out, c, g, &j, 0)
+}
+
+// workQueueOf looks up the key and the group that are a read's first arguments. With an error, it
+// returns those that exist.
 func workQueueOf(c *Call) (*keyspace.StreamValue, *groups.Group, error) {
 	s, err := c.Stream(c.Args[1])
 	if err != nil {
 		return nil, nil, err
 	}
 	if s == nil || s.Group(c.Args[2]) == nil {
-		return nil, nil, noSuchKeyOrGroup(c.Args[1], c.Args[2])
+		return s, nil, noSuchKeyOrGroup(c.Args[1], c.Args[2])
 	}
 	g := s.Group(c.Args[2])
 	if !g.Policy().Queue() {
-		return nil, nil, errNotQueue
+		return s, g, errNotQueue
 	}
 	return s, g, nil
 }
@@ -117,7 +164,7 @@ func ackWaitBegan(c *Call) int64 {
 	return c.LeaderSince
 }
 
-// find returns the job. A name selects the next occurrence of a repeating schedule only while its latest job is unknown.
+// find returns the job. A name selects the next occurrence of a repeating schedule unless the history has its latest job.
 func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) groups.Job {
 	began := ackWaitBegan(c)
 	if !o.byName {
@@ -131,7 +178,29 @@ func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) group
 	if next := s.Scheduled().Get(string(o.name)); next != nil {
 		return groups.Job{State: groups.JobScheduled, Due: next.At}
 	}
+	if id, ok := s.Names().Get(string(o.name)); ok {
+		if j := g.Job(s.Stream, id, c.Now, began); j.State != groups.JobUnknown {
+			return j
+		}
+	}
 	return groups.Job{Attempts: -1}
+}
+
+// appendJob appends a job as a map, to which the caller appends more fields.
+func appendJob(b []byte, c *Call, g *groups.Group, j *groups.Job, more int) []byte {
+	current := !c.BelowLevel(feature.DroppedResults)
+	if current {
+		more++
+	}
+	b = appendJobFields(wire.AppendMap(b, c.Proto, jobFields+1+more), c.Proto, g, j)
+	b = wire.AppendBulkString(wire.AppendBulkString(b, "revision"), jobRevision(g, j))
+	switch {
+	case !current:
+		return b
+	case j.ResultDropped:
+		return wire.AppendInt(wire.AppendBulkString(b, "result-dropped"), 1)
+	}
+	return wire.AppendNull(wire.AppendBulkString(b, "result-dropped"), c.Proto)
 }
 
 // jobRevision encodes the fields again, so that it does not depend on the client's protocol.

@@ -52,3 +52,19 @@ func TestScriptsOfLevel5HaveNoJobRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptsOfLevel6GetTheRepliesOf060(t *testing.T) {
+	a := applierAt(feature.JobRecords)
+	a.do("XGROUP", "CREATE", "jobs", "g", "0", "MKSTREAM")
+	a.do("XQ.SET", "jobs", "GROUP", "g", "ACKWAIT", "1000")
+	for call, want := range map[string]string{
+		"redis.pcall('xq.job', 'jobs', 'g', 1, 'ornew')":           "only BLOCK",
+		"redis.pcall('xq.job', 'jobs', 'g', 'name', 'n', 'ornew')": "NAME needs one name",
+		"redis.pcall('xq.ack', 'jobs', 'g', 1, '', 'dropped')":     "each ID needs a result",
+		"#redis.call('xq.job', 'jobs', 'g', 1)":                    "24",
+	} {
+		if got := a.do("EVAL", "return "+call, "0"); !strings.Contains(got, want) {
+			t.Errorf("%s: %q, want %q", call, got, want)
+		}
+	}
+}

@@ -34,6 +34,55 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.JOBS jobs g done CURSOR 00 => invalid cursor
 		XQ.JOBS jobs g done COUNT 0 => COUNT
 		XQ.JOBS jobs h => NOGROUP`},
+	{"a name finds its job without a history", "", `
+		XGROUP SETID jobs g $
+		XQ.SCHEDULE jobs n IN 10 * k a
+		XQ.SCHEDULE jobs hourly IN 20 EVERY 3600000 * k b
+		PASS 5000
+		J NAME n => "waiting"
+		J NAME hourly => "scheduled"
+		XQ.CANCEL jobs hourly n => 1
+		J NAME hourly => "waiting"
+		R c
+		J NAME n => "running"
+		XQ.SCHEDULE jobs n IN 900000 * k a
+		XQ.CANCEL jobs n
+		J NAME n => "unknown"`},
+	{"jobs wait for a new queue", "", `
+		XQ.SCHEDULE jobs block IN 10 * k a
+		XQ.JOB jobs h NAME block ORNEW => "scheduled"
+		PASS 20
+		XQ.JOB jobs h NAME block => NOGROUP
+		XQ.JOB jobs h NAME block ORNEW => "waiting"
+		XQ.JOB jobs h NAME ornew => NOGROUP
+		XQ.JOB jobs h 1 ORNEW => "waiting"
+		XQ.JOB jobs h 9 ORNEW => "unknown"
+		XQ.JOB missing h 1 ORNEW => NOGROUP
+		XGROUP CREATE jobs h 0
+		XREADGROUP GROUP h c COUNT 1 STREAMS jobs >
+		XQ.JOB jobs h 1 ORNEW => "unknown"
+		XQ.JOB jobs h 2 ORNEW => "waiting"
+		R c
+		J 1 ORNEW => "running"`},
+	{"a result is dropped", "HISTORY 60000", `
+		R c
+		XQ.ACK jobs g 1 dropped => 1
+		J 1 => "result", "dropped"
+		J 1 => "result-dropped", nil
+		XQ.ACK jobs g 1 x DROPPED => 0
+		R c
+		XQ.ACK jobs g 2 x 3 => each ID needs a result
+		XQ.ACK jobs g 2 x DROPPED => 1
+		J 2 => "error", nil, "progress", nil, "result", nil
+		J 2 => "result-dropped", 1
+		XQ.JOBS jobs g done => "result-dropped", 1`},
+	{"a parked job moves to the DLQ", "", `
+		R c
+		XQ.NACK jobs g c FATAL IDS 1 1 ERROR boom
+		XQ.ALTER jobs GROUP g DEADLETTER 5 {jobs}.dead
+		PASS 2000
+		XRANGE {jobs}.dead - + => "dead-deliveries", "1"
+		XRANGE {jobs}.dead - + => "dead-reason", "fatal", "dead-error", "boom"`},
 	{"a job from start to result", "HISTORY 60000 BACKOFF 100 100", `
 		XQ.SET jobs MAXLEN 0 ACKED
 		J 1 => "waiting", "attempts", 0, "consumer", nil
@@ -304,6 +353,26 @@ func TestMaintenanceFreesRecords(t *testing.T) {
 		m.expect(t, step.lines)
 		if got := m.jobs().Group([]byte("g")).History().Jobs; got != step.jobs {
 			t.Errorf("after %q there are %d records, want %d", step.lines, got, step.jobs)
+		}
+	}
+}
+
+func TestNameOutlastsItsJobOnlyInAHistory(t *testing.T) {
+	for history, want := range map[string]string{"0": `"unknown"`, "60000": `"done"`} {
+		m := queueWith(t, feature.Newest, "", "")
+		m.expect(t, "XGROUP DESTROY jobs g")
+		for i := range 50 {
+			m.expect(t, fmt.Sprintf("XQ.SCHEDULE jobs n%d IN %d * k a", i, 10+i))
+		}
+		m.expect(t, "PASS 2000\nXGROUP CREATE jobs g 0\nPASS 2000\nXQ.SET jobs GROUP g ACKWAIT 900000 HISTORY "+history)
+		m.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "jobs", ">")
+		for i := 1; i < 50; i++ { // the oldest stays unfinished
+			id, _ := m.jobs().Names().Get(fmt.Sprint("n", i))
+			m.do("XACK", "jobs", "g", id.String())
+		}
+		m.expect(t, "PASS 2000\nXQ.JOB jobs g NAME n0 => running\nXQ.JOB jobs g NAME n7 => "+want)
+		if n := m.jobs().Names().Len(); n != 1 {
+			t.Errorf("with HISTORY %s, the stream has %d names, want 1", history, n)
 		}
 	}
 }

@@ -7,7 +7,9 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-func blocksForJob(args [][]byte) bool { return len(args) > 5 && EqualFold(args[4], "block") }
+func blocksForJob(args [][]byte) bool {
+	return len(args) > 5 && EqualFold(args[4], "block") && !hasOrNew(args)
+}
 
 func (o *jobQuery) waitsFor(g *groups.Group, j *groups.Job) bool {
 	return j.State.Active() && (!o.hasSince || string(o.since) == jobRevision(g, j))

@@ -162,13 +162,9 @@ func (p *jobsPage) admits() bool {
 
 // add appends a job with the cursor p.last. name is nil unless it is a schedule.
 func (p *jobsPage) add(j *groups.Job, name *string) {
-	proto := p.c.Proto
-	b := wire.AppendMap(p.rows, proto, jobFields+3)
-	b = appendJobFields(b, proto, p.g, j)
-	b = wire.AppendBulkString(wire.AppendBulkString(b, "revision"), jobRevision(p.g, j))
-	b = wire.AppendBulkString(b, "name")
+	b := wire.AppendBulkString(appendJob(p.rows, p.c, p.g, j, 2), "name")
 	if name == nil {
-		b = wire.AppendNull(b, proto)
+		b = wire.AppendNull(b, p.c.Proto)
 	} else {
 		b = wire.AppendBulkString(b, *name)
 	}

@@ -107,6 +107,9 @@
 //	           kind (byte, 14 for pending jobs, 15 for finished jobs, 16 for names), then for
 //	           each job the fields that detail.fields lists
 //
+// The JobNames of a stream have a block for each name, by ID: ms, seq and the length-prefixed name. The first block continues with the
+// ID at which the check of names continues.
+//
 // The format has no checksum; package storage adds one per section.
 //
 // The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams, feature, filter and trees; keyspace

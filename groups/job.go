@@ -45,6 +45,7 @@ type Job struct {
 
 	Error            string
 	Progress, Result *string
+	ResultDropped    bool
 
 	DeadID     streams.ID // in the dead-letter stream
 	RedrivenAs streams.ID
@@ -150,6 +151,11 @@ func (g *Group) attempts(p Pending) int64 {
 	return -1
 }
 
+// LastFailure returns Job.Attempts and Job.Error of a pending entry.
+func LastFailure(g *Group, p Pending) (attempts int64, err string) {
+	return g.attempts(p), g.detailOf(p.ID).err
+}
+
 func (g *Group) finishedJob(id streams.ID, now int64) Job {
 	unknown, r := Job{ID: id, Attempts: -1}, g.records
 	if r == nil {
@@ -162,7 +168,7 @@ func (g *Group) finishedJob(id streams.ID, now int64) Job {
 	d := r.ofFinished.get(id)
 	j := Job{
 		ID: id, State: JobState(job[finishedState]), Attempts: unordered(job[finishedAttempts]), Finished: r.time(job[finishedTime]),
-		Error: d.err, Result: d.optionalText(), DeadID: d.deadID, RedrivenAs: d.redrivenAs,
+		Error: d.err, Result: d.optionalText(), ResultDropped: !d.hasText && d.text == droppedResult, DeadID: d.deadID, RedrivenAs: d.redrivenAs,
 	}
 	if owner := ConsumerID(job[finishedOwner]); g.consumers.get(owner) != nil {
 		j.Consumer = owner

@@ -69,6 +69,16 @@ func (g *Group) Finish(id streams.ID, now int64, result []byte) bool {
 	return ok
 }
 
+// droppedResult, in a detail without hasText, marks a job whose result could not be stored. Release 0.6.0 ignores it.
+const droppedResult = "dropped"
+
+// DropResult records that a job which Finish has just recorded had a result that could not be stored.
+func DropResult(g *Group, id streams.ID) {
+	if HasFinished(g, id) {
+		g.records.added += g.records.ofFinished.set(detail{id: id, text: droppedResult})
+	}
+}
+
 // FinishDead is like Ack, and records the job as dead, with its last error. deadID is that of its dead letter.
 func (g *Group) FinishDead(p Pending, now int64, deadID streams.ID) {
 	g.recordFinished(p, JobDead, now, detail{id: p.ID, err: g.detailOf(p.ID).err, deadID: deadID})

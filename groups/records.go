@@ -37,7 +37,7 @@ type records struct {
 	highest streams.ID
 
 	ofPending, ofFinished details
-	names                 jobNames
+	names                 JobNames
 	added                 int64 // bytes added since the last LimitRecords
 }
 
@@ -45,7 +45,7 @@ type records struct {
 type detail struct {
 	id       streams.ID
 	err      string
-	text     string // the progress of a pending job, the result of a finished one, or a name
+	text     string // the progress of a pending job, the result of a finished one, a name, or droppedResult
 	hasText  bool
 	attempts int64 // of a pending job whose delivery count was replaced by a permanent failure
 
@@ -148,7 +148,7 @@ func (r *records) clone() *records {
 	for i := range r.byTime {
 		c.byTime[i] = r.byTime[i].clone()
 	}
-	c.ofPending, c.ofFinished, c.names = r.ofPending.clone(), r.ofFinished.clone(), r.names.clone()
+	c.ofPending, c.ofFinished, c.names = r.ofPending.clone(), r.ofFinished.clone(), r.names.Clone()
 	return &c
 }
 
@@ -221,7 +221,7 @@ func (g *Group) reconfigureRecords() {
 	case p.History == 0:
 		r.finished.clear()
 		r.clearByTime()
-		r.ofFinished, r.names = details{}, jobNames{}
+		r.ofFinished, r.names = details{}, JobNames{}
 	}
 }
 

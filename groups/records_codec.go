@@ -147,7 +147,7 @@ func (r *records) add(kind byte, job *row, d detail) {
 	case finishedDetailsBlock:
 		r.ofFinished.set(d)
 	case namesBlock:
-		r.names.set(d.text, d.id)
+		r.names.Set(d.text, d.id)
 	}
 }
 

@@ -100,5 +100,8 @@ const (
 	Sequences        = 7 // A logged transaction can end before a command that would block, and can depend on the previous one.
 	AtomicBroadcasts = 7 // A command that flushes, swaps or changes functions runs in all partitions or in none.
 	JobLists         = 7 // XQ.JOBS.
+	JobNames         = 7 // A schedule's name finds its unfinished job without HISTORY, and XQ.JOB has ORNEW.
+	DroppedResults   = 7 // XQ.ACK has DROPPED, and XQ.JOB reports it.
+	LateDeadLetters  = 7 // The dead letter of a job that was parked or held has its recorded error and attempts.
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 )

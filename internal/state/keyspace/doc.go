@@ -70,6 +70,7 @@
 //	retention  acked (byte, 0 or 1), then s: max length, bytes, age, and the length and the
 //	        bytes at which new entries are rejected; -1 is no limit
 //	scheduled  length-prefixed entries as encoded by package scheduled; about 256 KiB per section
+//	names   length-prefixed blocks of groups.JobNames, from feature level 7 on; about 256 KiB per section
 //	and for each group, in byte order of the names:
 //	group   length of the name, name, header as encoded by package groups
 //	blocks  its blocks, length-prefixed; about 256 KiB per section

@@ -18,7 +18,8 @@ import (
 //	magic     "MR", which no RDB type begins with
 //	version   byte: 1; 2 for a stream with a producers section; 3 for one with anything
 //	          that version 0.1.0 cannot read; 4 for a stream with delivery rules; 5 for one
-//	          with anything that version 0.4.0 cannot read; 6 likewise for version 0.5.0
+//	          with anything that version 0.4.0 cannot read; 6 likewise for version 0.5.0,
+//	          and 7 for version 0.6.0
 //	sections  as in a snapshot, from the key's own section on, each as kind (byte),
 //	          length (varint), body. Database, name, deadline and version are empty
 //	checksum  CRC-64 (ECMA) of all preceding bytes, 8 bytes, little endian
@@ -31,7 +32,7 @@ const (
 )
 
 // dumpLevels has the feature level of each version.
-var dumpLevels = []uint32{dumpVersion: feature.First, dumpWithIDMP: feature.First, 3: feature.Queues, 4: feature.Rules, 5: feature.UpgradedRules, 6: feature.ClockStep}
+var dumpLevels = []uint32{dumpVersion: feature.First, dumpWithIDMP: feature.First, 3: feature.Queues, 4: feature.Rules, 5: feature.UpgradedRules, 6: feature.ClockStep, 7: feature.JobNames}
 
 var (
 	// ErrNotADump is returned by ParseDump for input in another format or version, and for corrupt input.
@@ -92,6 +93,8 @@ func (k *Key) level() uint32 {
 func (s *StreamValue) level() uint32 {
 	level := uint32(feature.First)
 	switch {
+	case s.names.Len() > 0:
+		level = feature.JobNames
 	case s.producers.Late():
 		level = feature.ClockStep
 	case s.scheduled.HasCron():

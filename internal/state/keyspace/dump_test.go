@@ -198,8 +198,15 @@ func TestGoldenDumpWithDeliveryRules(t *testing.T) {
 }
 
 func TestGoldenDumpWithCron(t *testing.T) {
-	const path = "testdata/dump-cron.golden"
-	k, _ := goldenCron().DB(0).Get(b("jobs"), 0)
+	compareDump(t, "testdata/dump-cron.golden", goldenCron(), 5)
+}
+
+func TestGoldenDumpWithNames(t *testing.T) {
+	compareDump(t, "testdata/dump-7.golden", goldenNames(), 7)
+}
+
+func compareDump(t *testing.T, path string, st *keyspace.State, level uint32) {
+	k, _ := st.DB(0).Get(b("jobs"), 0)
 	if *update {
 		must.OK(t, os.WriteFile(path, k.AppendDump(nil), 0o644))
 	}
@@ -208,7 +215,7 @@ func TestGoldenDumpWithCron(t *testing.T) {
 	v, err := keyspace.ParseDump(golden)
 	must.OK(t, err)
 	restored := keyspace.New(1).DB(0).PutDumped(b("jobs"), v, 0)
-	if keyspace.DumpLevel(golden) != 5 || string(k.AppendDump(nil)) != string(golden) || string(restored.AppendDump(nil)) != string(golden) {
+	if keyspace.DumpLevel(golden) != level || string(k.AppendDump(nil)) != string(golden) || string(restored.AppendDump(nil)) != string(golden) {
 		t.Errorf("dump %q, want %q", k.AppendDump(nil), golden)
 	}
 }

@@ -121,6 +121,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return rs.retention(body)
 	case sectionScheduled:
 		return eachPart(body, rs.scheduled)
+	case sectionNames:
+		return eachPart(body, rs.name)
 	case sectionGroup:
 		return rs.newGroup(body)
 	case sectionBlocks:

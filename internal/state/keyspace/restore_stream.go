@@ -72,7 +72,7 @@ func (rs *restorer) iids(body []byte) error {
 }
 
 func (rs *restorer) retention(body []byte) (err error) {
-	if !rs.inStream() || rs.group != nil || rs.stream.retention != nil || rs.stream.scheduled.Len() > 0 {
+	if !rs.inStream() || rs.group != nil || rs.stream.retention != nil || rs.stream.scheduled.Len()+rs.stream.names.Len() > 0 {
 		return errOrder
 	}
 	if err := rs.endParts(); err != nil {
@@ -83,13 +83,23 @@ func (rs *restorer) retention(body []byte) (err error) {
 }
 
 func (rs *restorer) scheduled(body []byte) error {
-	if !rs.inStream() || rs.group != nil {
+	if !rs.inStream() || rs.group != nil || rs.stream.names.Len() > 0 {
 		return errOrder
 	}
 	if err := rs.endParts(); err != nil {
 		return err
 	}
 	return rs.stream.scheduled.AddBlock(body)
+}
+
+func (rs *restorer) name(body []byte) error {
+	if !rs.inStream() || rs.group != nil {
+		return errOrder
+	}
+	if err := rs.endParts(); err != nil {
+		return err
+	}
+	return rs.stream.names.AddBlock(body)
 }
 
 func (rs *restorer) newGroup(body []byte) error {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 )
@@ -87,6 +88,17 @@ func (s *StreamValue) Cancel(entry string) bool {
 	return true
 }
 
+// Names returns the names of the unfinished jobs that schedules have added, for reading.
+func (s *StreamValue) Names() *groups.JobNames { return &s.names }
+
+// NamesForWrite is like Names, but they may be modified until the next command starts.
+func (s *StreamValue) NamesForWrite() *groups.JobNames {
+	s.assertWritable()
+	s.db.state.noteStream(s)
+	s.db.state.changed = true
+	return &s.names
+}
+
 // RequestMaintenance requests maintenance of the stream at or before the given time, in Unix ms. It is a no-op if at is 0.
 func (s *StreamValue) RequestMaintenance(at int64) {
 	s.assertWritable()
@@ -104,12 +116,12 @@ func (s *StreamValue) ClearMaintenanceRequest() {
 }
 
 // initialMaintenance returns when a restored stream first needs maintenance: 1 (immediately) if retention may have to trim it, or it
-// has a group with delivery rules, records or an idle limit, and otherwise 0 (never).
+// has names of jobs, or a group with delivery rules, records or an idle limit, and otherwise 0 (never).
 func (s *StreamValue) initialMaintenance() int64 {
 	r := s.retention
 	mayTrim := r != nil && (r.Acked || r.MaxAge >= 0 || r.MaxLen >= 0 && s.Len() > uint64(r.MaxLen) || r.MaxBytes >= 0 && s.EntryBytes() > r.MaxBytes)
 	expires := func(g *heldGroup) bool { return g.group.Policy().LongestAway() > 0 || g.group.History().Bytes > 0 }
-	if mayTrim || s.HasRules() || slices.ContainsFunc(s.groups, expires) {
+	if mayTrim || s.names.Len() > 0 || s.HasRules() || slices.ContainsFunc(s.groups, expires) {
 		return 1
 	}
 	return 0

@@ -37,11 +37,12 @@ const (
 	sectionShard
 	sectionModes
 	sectionBroadcast
+	sectionNames
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast"}
-	if kind < sectionHeader || kind > sectionBroadcast {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names"}
+	if kind < sectionHeader || kind > sectionNames {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]

@@ -162,6 +162,9 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 	}
 	err = v.scheduled.ForEachBlock(func(block []byte) error { return s.gather(sectionScheduled, block) })
 	if err == nil {
+		err = v.names.ForEachBlock(func(block []byte) error { return s.gather(sectionNames, block) })
+	}
+	if err == nil {
 		err = s.flush()
 	}
 	if err != nil {

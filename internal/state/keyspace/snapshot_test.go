@@ -120,6 +120,16 @@ func goldenCron() *keyspace.State {
 	return st
 }
 
+func goldenNames() *keyspace.State {
+	st := keyspace.New(1)
+	s := st.DB(0).PutStream(b("jobs"))
+	s.Schedule(&scheduled.Entry{Name: "a", At: 70, Fields: [][]byte{b("task"), b("report")}})
+	s.NamesForWrite().Set("later", streams.ID{Ms: 5, Seq: 1})
+	s.NamesForWrite().Set("", streams.ID{Ms: 7})
+	s.NamesForWrite().Prune(1, 1, func(string, streams.ID) bool { return false })
+	return st
+}
+
 // mixedProducers records n iids of two producers.
 func mixedProducers(s *keyspace.StreamValue, n int) {
 	p := s.ProducersForWrite()
@@ -131,7 +141,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions are kept, because every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-8.golden": goldenBroadcast(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-8.golden": goldenBroadcast(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-names.golden": goldenNames(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))

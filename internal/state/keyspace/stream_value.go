@@ -25,11 +25,12 @@ type StreamValue struct {
 	rules         *RuleIndex   // nil if no group has delivery rules
 	role          *topicRole   // nil unless the stream is part of a topic
 	scheduled     scheduled.Entries
-	requestedAt   int64 // see RequestMaintenance; may differ between replicas
-	maintenanceAt int64 // its time in the database's maintenance queue; 0 if it is not queued
-	outdated      bool  // a group needs an upgrade
-	noted         bool  // the stream is in State.changes
-	removed       bool  // no longer part of the state
+	names         groups.JobNames // of the unfinished jobs that schedules have added
+	requestedAt   int64           // see RequestMaintenance; may differ between replicas
+	maintenanceAt int64           // its time in the database's maintenance queue; 0 if it is not queued
+	outdated      bool            // a group needs an upgrade
+	noted         bool            // the stream is in State.changes
+	removed       bool            // no longer part of the state
 }
 
 // heldGroup is a consumer group with its name. If it was created before the latest View, it is copied instead of modified in place.
@@ -60,12 +61,13 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 	return &StreamValue{
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
-		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), requestedAt: s.requestedAt,
+		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), names: s.names.Clone(),
+		requestedAt: s.requestedAt,
 	}
 }
 
 func (s *StreamValue) memory() int64 {
-	n := streamOverhead + s.Stream.Bytes() + s.producers.Bytes() + s.scheduled.Bytes() + s.role.memory() + 8*int64(cap(s.groups))
+	n := streamOverhead + s.Stream.Bytes() + s.producers.Bytes() + s.scheduled.Bytes() + s.names.Bytes() + s.role.memory() + 8*int64(cap(s.groups))
 	if s.maintenanceAt != 0 {
 		n += maintenanceOverhead
 	}

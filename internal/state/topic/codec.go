@@ -156,7 +156,7 @@ func readRoster(r *decode.Reader) Roster {
 	return Roster{readString(r), readString(r), readList(r, func(r *decode.Reader) Member { return Member{readString(r), r.Varint()} })}
 }
 
-// Note accompanies a request that a router has resolved. It is logged as six numbers, without trailing zeros.
+// Note accompanies a request that a router has resolved. It is logged as seven numbers, without trailing zeros.
 type Note struct {
 	ID     ID         // the topic of the request's keys; 0 for a command that is not for shards
 	Second ID         // if not 0, the topic of the second key
@@ -165,11 +165,21 @@ type Note struct {
 	Follows bool
 	// Longest is the length of the longest result in the client's XQ.ACK, so that all shards reject it or none.
 	Longest uint64
+	Cancel  CancelStep
 }
+
+// CancelStep is a round of XQ.CANCEL on a topic with a KEY, from feature level 7 on.
+type CancelStep uint64
+
+// The zero value is the ordinary command.
+const (
+	ItemizeCancel CancelStep = 1 + iota // the reply has 0 or 1 for each name
+	ForgetNames                         // instead of canceling schedules, the shard forgets the jobs of the names
+)
 
 // Encode returns the logged form of the note, which is not empty.
 func (n Note) Encode() []byte {
-	b := appendNumbers(nil, uint64(n.ID), uint64(n.Second), n.Last.Ms, n.Last.Seq, bit(n.Follows), n.Longest)
+	b := appendNumbers(nil, uint64(n.ID), uint64(n.Second), n.Last.Ms, n.Last.Seq, bit(n.Follows), n.Longest, uint64(n.Cancel))
 	for len(b) > 1 && b[len(b)-1] == 0 {
 		b = b[:len(b)-1]
 	}
@@ -179,7 +189,7 @@ func (n Note) Encode() []byte {
 // ParseNote is the inverse of Note.Encode.
 func ParseNote(b []byte) Note {
 	r := decode.Reader{Rest: b}
-	return Note{ID(r.Uvarint()), ID(r.Uvarint()), readID(&r), r.Uvarint() != 0, r.Uvarint()}
+	return Note{ID(r.Uvarint()), ID(r.Uvarint()), readID(&r), r.Uvarint() != 0, r.Uvarint(), CancelStep(r.Uvarint())}
 }
 
 // Status is what a router learns about a shard. It is sent between nodes as seven numbers.

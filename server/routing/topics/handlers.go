@@ -29,36 +29,37 @@ type handler struct {
 func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 	all := map[*commands.Command]*handler{}
 	for names, h := range map[string]*handler{
-		"xadd":                              {single: shardOfEntry, dataFrom: 2},
-		"xq.schedule":                       {single: shardOfEntry, prefersRun: mayBeInOtherShards, run: schedule, dataFrom: 3},
-		"xidmprecord":                       byID(merge.Named.Sum).withDataFrom(2),
-		"xq.job":                            {single: shardOfJob, round: onAllShards(merge.NamedJob)},
-		"xq.jobs":                           {round: planJobs},
-		"xq.ack":                            byID(merge.Named.Sum).withDataFrom(3),
-		"xq.nack xq.touch":                  byID(merge.Named.Results).withDataFrom(4),
-		"xack xdel xnack":                   byID(merge.Named.Sum),
-		"xackdel xdelex xq.abort":           byID(merge.Named.Results),
-		"xclaim":                            byID(merge.Named.Claimed),
-		"xlen xtrim xq.cancel memory|usage": {round: onAllShards(merge.Sum)},
-		"xgroup|delconsumer":                {round: onAllShards(merge.Sum)},
-		"xgroup|createconsumer":             {round: onAllShards(merge.Lowest)},
-		"xpending":                          {round: planPending},
-		"xq.scheduled":                      {round: planScheduled},
-		"xinfo|groups":                      {round: planReport(merge.Report.Groups)},
-		"xinfo|consumers":                   {round: planReport(merge.Report.Consumers)},
-		"xinfo|stream":                      {run: streamInfo},
-		"xq.info":                           {round: planQueueInfo},
-		"xq.shards":                         {run: listShards, dataFrom: 2},
-		"xq.trimmed":                        {run: trimmed},
-		"xq.restore":                        {run: restoreShard, fresh: true, dataFrom: 2},
-		"xreadgroup":                        {round: planGroupRead, run: readGroup},
-		"xautoclaim":                        {run: autoClaim},
-		"xread":                             {run: read, dataFrom: 1},
-		"xrange xrevrange":                  {run: readRange},
-		"xq.range":                          {run: search},
-		"xq.redrive":                        {run: redrive, fresh: true},
-		"xgroup|create xgroup|setid":        {run: placeGroup, fresh: true},
-		"xq.set xq.alter":                   {run: configure, fresh: true},
+		"xadd":                       {single: shardOfEntry, dataFrom: 2},
+		"xq.schedule":                {single: shardOfEntry, prefersRun: mayBeInOtherShards, run: schedule, dataFrom: 3},
+		"xidmprecord":                byID(merge.Named.Sum).withDataFrom(2),
+		"xq.job":                     {single: shardOfJob, round: onAllShards(merge.NamedJob)},
+		"xq.jobs":                    {round: planJobs},
+		"xq.ack":                     byID(merge.Named.Sum).withDataFrom(3),
+		"xq.nack xq.touch":           byID(merge.Named.Results).withDataFrom(4),
+		"xack xdel xnack":            byID(merge.Named.Sum),
+		"xackdel xdelex xq.abort":    byID(merge.Named.Results),
+		"xclaim":                     byID(merge.Named.Claimed),
+		"xq.cancel":                  {round: planCancel, run: cancelAndForget},
+		"xlen xtrim memory|usage":    {round: onAllShards(merge.Sum)},
+		"xgroup|delconsumer":         {round: onAllShards(merge.Sum)},
+		"xgroup|createconsumer":      {round: onAllShards(merge.Lowest)},
+		"xpending":                   {round: planPending},
+		"xq.scheduled":               {round: planScheduled},
+		"xinfo|groups":               {round: planReport(merge.Report.Groups)},
+		"xinfo|consumers":            {round: planReport(merge.Report.Consumers)},
+		"xinfo|stream":               {run: streamInfo},
+		"xq.info":                    {round: planQueueInfo},
+		"xq.shards":                  {run: listShards, dataFrom: 2},
+		"xq.trimmed":                 {run: trimmed},
+		"xq.restore":                 {run: restoreShard, fresh: true, dataFrom: 2},
+		"xreadgroup":                 {round: planGroupRead, run: readGroup},
+		"xautoclaim":                 {run: autoClaim},
+		"xread":                      {run: read, dataFrom: 1},
+		"xrange xrevrange":           {run: readRange},
+		"xq.range":                   {run: search},
+		"xq.redrive":                 {run: redrive, fresh: true},
+		"xgroup|create xgroup|setid": {run: placeGroup, fresh: true},
+		"xq.set xq.alter":            {run: configure, fresh: true},
 		"xgroup|destroy xq.pause xq.resume xcfgset": {run: func(c *call) (merge.Value, error) { return change(c, c.args) }},
 		"del unlink": {run: runUnchanged, fresh: true, deletes: true, dataFrom: 1},
 		"xq.topic":   {run: create, fresh: true, always: true, dataFrom: 1},
@@ -95,9 +96,10 @@ func (h *handler) plan(c *call) (*scatter, error) {
 }
 
 func (h *handler) triesSingle(r *Router, q *replication.Request, t *resolved, args [][]byte) bool {
-	inMulti := q.InExec && !q.Step.Has(replication.Single)
-	return h.single != nil && (h.prefersRun == nil || inMulti || !h.prefersRun(r, t, args))
+	return h.single != nil && (h.prefersRun == nil || inMulti(q) || !h.prefersRun(r, t, args))
 }
+
+func inMulti(q *replication.Request) bool { return q.InExec && !q.Step.Has(replication.Single) }
 
 func shardOfEntry(t *resolved, cmd *commands.Command, args [][]byte) (int, bool) {
 	return commands.ShardOfEntry(&t.Spec, cmd, args), true

@@ -76,6 +76,31 @@ func TestTopicFindsAJobByName(t *testing.T) {
 	})
 }
 
+func TestTopicForgetsTheJobOfAReusedName(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, "XQ.SET t GROUP g ACKWAIT 9000000 HISTORY 9000000\nXQ.SCHEDULE t n IN 1 * k 1\nXQ.SCHEDULE t due IN 1 * k 1")
+		c.Must(t, "XQ.SCHEDULE t hourly IN 1 EVERY 3600000 * k 2")
+		waittest.Until(t, "the jobs are added", func() bool { return fmt.Sprint(c.Must(t, "XLEN t")) == "3" })
+		c.Expect(t, `
+			XQ.SCHEDULE t n IN 9000000 * k 3
+			XQ.CANCEL t due n hourly n other => ^2$
+			XQ.JOB t g NAME n => unknown
+			XQ.JOB t h NAME n ORNEW => unknown
+			XQ.JOB t g NAME due => waiting
+			XQ.JOB t h NAME due ORNEW => waiting
+			XQ.JOB t g NAME hourly => waiting`)
+	})
+}
+
+func TestTopicRecordsDroppedResults(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, servertest.RunningJobs(t, c, "t")(`
+			XQ.ACK t g #0 - #1 - DROPPED => ^2$
+			XQ.JOB t g #0 => done .*result <nil> .*result-dropped 1
+			XQ.JOB t g #1 => done .*result <nil> .*result-dropped 1`))
+	})
+}
+
 func TestTopicReportsTheShortestHistoryOfItsShards(t *testing.T) {
 	servertest.InVirtualTime(t, func(t *testing.T) {
 		_, c := nodetest.StartVersion(t, vfs.NewMem(), nil, 1)

@@ -96,3 +96,26 @@ func rankOfJob(job Record) (due int64, id streams.ID) {
 	}
 	return math.MaxInt64, job.Get("id").ID()
 }
+
+// Canceled merges the itemized replies of XQ.CANCEL. It returns the number of canceled schedules, and
+// for each shard the names that were canceled only in others.
+func Canceled(names [][]byte, replies []Value) (total int64, others [][][]byte) {
+	shards := make([][]Value, len(replies))
+	anywhere := make([]bool, len(names))
+	for shard, reply := range replies {
+		shards[shard] = reply.List()
+		for i, removed := range shards[shard] {
+			total += removed.Int()
+			anywhere[i] = anywhere[i] || removed.Int() > 0
+		}
+	}
+	others = make([][][]byte, len(replies))
+	for shard, list := range shards {
+		for i, removed := range list {
+			if anywhere[i] && removed.Int() == 0 {
+				others[shard] = append(others[shard], names[i])
+			}
+		}
+	}
+	return total, others
+}
