@@ -92,6 +92,7 @@ func streamCommands() []*Command {
 
 		// Consumer groups as work queues.
 		&xqAbort,
+		&xqRetry,
 		&xqAck,
 		&xqAlter,
 		&xqCancel,

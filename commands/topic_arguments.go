@@ -68,13 +68,13 @@ func FindIDs(cmd *Command, args [][]byte) IDList {
 		return IDList{First: 3, End: 3 + 2*len(ids), Step: 2}
 	}
 	first := cap(args) - cap(ids) // ids is a part of args
-	uncounted := []string{xack.Name, xdel.Name, xclaim.Name, xidmprecord.Name, xqAbort.Name}
+	uncounted := []string{xack.Name, xdel.Name, xclaim.Name, xidmprecord.Name, xqAbort.Name, xqRetry.Name}
 	return IDList{First: first, End: first + len(ids), Step: 1, Counted: !slices.Contains(uncounted, cmd.Name)}
 }
 
 func idArguments(cmd *Command, args [][]byte) ([][]byte, error) {
 	switch cmd.Name {
-	case xack.Name:
+	case xack.Name, xqRetry.Name:
 		return args[3:], nil
 	case xqAck.Name:
 		return parseXQAck(args)

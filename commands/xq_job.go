@@ -20,7 +20,7 @@ var xqJob = Parsed(Command{
 	Summary: "Returns the state of a job in a work queue, with its error, progress or result.",
 	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as`, " +
 		"`revision` and `result-dropped`. What does not apply is null. `NAME` selects a schedule, or the latest job that it has added. " +
-		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it. " +
+		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it, with a null `revision`. " +
 		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
 		"(0 for none), and in MULTI and scripts, it returns the current state. See [Job status and results](jobs.md).",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
@@ -120,7 +120,7 @@ func runXQJob(c *Call, o jobQuery) error {
 	if j.State == groups.JobRunning && !o.block && mustStartAckWait(c) {
 		return ErrExpired
 	}
-	c.Out = appendJob(c.Out, c, g, &j, 0)
+	c.Out = appendJob(c.Out, c, g, &j, jobRevision(g, &j), 0)
 	return nil
 }
 
@@ -133,7 +133,7 @@ func (o *jobQuery) appendEarly(c *Call, s *keyspace.StreamValue, g *groups.Group
 	if j.State != groups.JobScheduled && j.State != groups.JobWaiting {
 		j = groups.Job{ID: o.id, Attempts: -1}
 	}
-	c.Out = appendJob(c.Out, c, g, &j, 0)
+	c.Out = appendJob(c.Out, c, g, &j, "", 0)
 }
 
 // workQueueOf looks up the key and the group that are a read's first arguments. With an error, it
@@ -187,13 +187,18 @@ func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) group
 }
 
 // appendJob appends a job as a map, to which the caller appends more fields.
-func appendJob(b []byte, c *Call, g *groups.Group, j *groups.Job, more int) []byte {
+func appendJob(b []byte, c *Call, g *groups.Group, j *groups.Job, revision string, more int) []byte {
 	current := !c.BelowLevel(feature.DroppedResults)
 	if current {
 		more++
 	}
 	b = appendJobFields(wire.AppendMap(b, c.Proto, jobFields+1+more), c.Proto, g, j)
-	b = wire.AppendBulkString(wire.AppendBulkString(b, "revision"), jobRevision(g, j))
+	b = wire.AppendBulkString(b, "revision")
+	if revision == "" {
+		b = wire.AppendNull(b, c.Proto)
+	} else {
+		b = wire.AppendBulkString(b, revision)
+	}
 	switch {
 	case !current:
 		return b

@@ -56,6 +56,7 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.JOB jobs h NAME block ORNEW => "waiting"
 		XQ.JOB jobs h NAME ornew => NOGROUP
 		XQ.JOB jobs h 1 ORNEW => "waiting"
+		XQ.JOB jobs h 1 ORNEW => "revision", nil
 		XQ.JOB jobs h 9 ORNEW => "unknown"
 		XQ.JOB missing h 1 ORNEW => NOGROUP
 		XGROUP CREATE jobs h 0
@@ -64,6 +65,34 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.JOB jobs h 2 ORNEW => "waiting"
 		R c
 		J 1 ORNEW => "running"`},
+	{"retry", "BACKOFF 900000 900000", `
+		ALL c
+		XQ.NACK jobs g c FATAL IDS 1 1 ERROR boom
+		XQ.NACK jobs g c FAIL IDS 1 2 ERROR boom
+		XACK jobs g 4
+		XQ.RETRY jobs g 1 2 3 4 1 x => Invalid stream ID
+		XQ.RETRY jobs g 1 2 3 4 1 => [1, 1, 0, 0, 0]
+		J 1 => "waiting", "attempts", 0
+		J 2 => "retrying", "attempts", 1, "consumer", nil, "due", nil
+		J 3 => "running"
+		R d => 1-0
+		R d => 2-0
+		XQ.RETRY jobs h 1 => NOGROUP
+		XGROUP CREATE jobs h 0
+		XQ.RETRY jobs h 1 => not a work queue`},
+	{"a retry keeps the order", "ORDERBY k BACKOFF 900000 900000", `
+		R c => 1-0
+		XQ.NACK jobs g c FATAL IDS 1 1
+		R c => 4-0
+		R c => 2-0
+		XQ.RETRY jobs g 1 => [1]
+		R d => nil
+		XACK jobs g 2
+		R d => 1-0
+		XQ.NACK jobs g d FAIL IDS 1 1
+		R d => nil
+		XQ.RETRY jobs g 1 => [1]
+		R d => 1-0`},
 	{"a result is dropped", "HISTORY 60000", `
 		R c
 		XQ.ACK jobs g 1 dropped => 1
@@ -396,4 +425,87 @@ func TestGoldenDumpWithRecords(t *testing.T) {
 		XQ.JOB jobs g 4 => "progress", "half"
 		XQ.JOB jobs g 5 => "error", "later"
 		XQ.JOB jobs g NAME n => "waiting"`)
+}
+
+// docs/reference/jobs.md states what each kind of retention changes.
+func TestJobsUnderEachRetention(t *testing.T) {
+	const prepare = `
+		XREADGROUP GROUP g c COUNT 5 STREAMS jobs >
+		XQ.ACK jobs g 1 saved
+		XQ.NACK jobs g c FATAL IDS 1 2 ERROR bad
+		XQ.NACK jobs g c FAIL IDS 1 3 ERROR again
+		XQ.ABORT jobs 5
+		XQ.ALTER jobs GROUP g UNSET DEADLETTER`
+	const finished = `
+		XQ.JOB jobs g 1 => "result", "saved"
+		XQ.JOB jobs g 2 => "dead"
+		XQ.JOB jobs g 5 => "cancelled"
+		XQ.JOBS jobs g => "done", 1, "dead", 1, "cancelled", 1`
+	const kept = `
+		XQ.JOB jobs g 3 => "retrying"
+		XQ.JOB jobs g 4 => "running"
+		XQ.JOB jobs g 6 => "waiting"
+		XQ.JOBS jobs g => "running", 1, "retrying", 1
+		XQ.TOUCH jobs g c IDS 1 4 => [1]
+		XQ.ABORT jobs 6 => [1]
+		XQ.ACK jobs g 4 late => 1`
+	const deleted = `
+		XQ.JOB jobs g 3 => "unknown"
+		XQ.JOB jobs g 4 => "unknown"
+		XQ.JOB jobs g 6 => "unknown"
+		XQ.JOBS jobs g => "running", 0, "retrying", 0
+		XQ.TOUCH jobs g c IDS 1 4 => [-1]
+		XQ.ABORT jobs 3 4 6 => [0, 0, 0]
+		XQ.ACK jobs g 4 late => 0`
+	for retention, unfinished := range map[string]string{
+		"REFUSE 100": kept, "MAXLEN 0 ACKED": kept, "MAXBYTES 1 ACKED": kept, "MAXAGE 1 ACKED": kept,
+		"MAXLEN 1": deleted, "MAXBYTES 1": deleted, "MAXAGE 1": deleted,
+	} {
+		t.Run(retention, func(t *testing.T) {
+			m := queueWith(t, feature.Newest, "HISTORY 60000 BACKOFF 900000 900000 DEADLETTER 5 {jobs}.dead", "abcdefg")
+			m.expect(t, strings.TrimSpace(prepare)+"\nXQ.SET jobs "+retention+"\nPASS 100"+finished+unfinished)
+			m.do("XQ.REDRIVE", "{jobs}.dead", "jobs", "g", "-", "+") // without ACKED, it adds a new job or fails with FULL
+			if redriven := m.do("XQ.JOB", "jobs", "g", "2"); strings.Contains(redriven, `"dead", `) != (unfinished == deleted) {
+				t.Errorf("after a redrive: %s", redriven)
+			}
+		})
+	}
+}
+
+// BenchmarkListJobs collects 100 jobs in each state, of a queue that has as many jobs in each.
+func BenchmarkListJobs(b *testing.B) {
+	for _, jobs := range []int{1000, 1_000_000} {
+		a := applierAt(feature.Newest)
+		a.do("XGROUP", "CREATE", "q", "g", "0", "MKSTREAM")
+		a.do("XQ.SET", "q", "GROUP", "g", "ACKWAIT", "900000", "BACKOFF", "900000", "900000", "HISTORY", "900000")
+		states := []string{"running", "retrying", "parked", "done", "dead", "cancelled", "scheduled", "waiting"}
+		for i := range jobs {
+			id := fmt.Sprint(i + 1)
+			state := states[i%len(states)]
+			if state == "scheduled" {
+				a.do("XQ.SCHEDULE", "q", id, "IN", "900000", "*", "f", "v")
+				continue
+			}
+			a.do("XADD", "q", id, "f", "v")
+			a.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "q", ">")
+			if command := map[string]string{
+				"retrying": "XQ.NACK q g c FAIL IDS 1 #", "parked": "XQ.NACK q g c FATAL IDS 1 #", "done": "XACK q g #",
+				"dead": "XQ.NACK q g c FATAL IDS 1 # DEADID #", "cancelled": "XQ.ABORT q #", "waiting": "XQ.NACK q g c SILENT IDS 1 # DELAY 900000",
+			}[state]; command != "" {
+				a.do(strings.Fields(strings.ReplaceAll(command, "#", id))...)
+			}
+		}
+		for _, state := range states {
+			b.Run(fmt.Sprintf("state=%s/jobs=%d", state, jobs), func(b *testing.B) {
+				list := a.request("XQ.JOBS", "q", "g", state)
+				var reply []byte
+				for b.Loop() {
+					reply, _, _ = a.machine.Read(list, a.now, false, reply[:0])
+				}
+				if n := strings.Count(string(reply), "\n"+state+"\r"); n != 100 {
+					b.Fatalf("the page has %d jobs", n)
+				}
+			})
+		}
+	}
 }

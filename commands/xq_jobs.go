@@ -162,7 +162,7 @@ func (p *jobsPage) admits() bool {
 
 // add appends a job with the cursor p.last. name is nil unless it is a schedule.
 func (p *jobsPage) add(j *groups.Job, name *string) {
-	b := wire.AppendBulkString(appendJob(p.rows, p.c, p.g, j, 2), "name")
+	b := wire.AppendBulkString(appendJob(p.rows, p.c, p.g, j, jobRevision(p.g, j), 2), "name")
 	if name == nil {
 		b = wire.AppendNull(b, p.c.Proto)
 	} else {

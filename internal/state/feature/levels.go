@@ -103,5 +103,6 @@ const (
 	JobNames         = 7 // A schedule's name finds its unfinished job without HISTORY, and XQ.JOB has ORNEW.
 	DroppedResults   = 7 // XQ.ACK has DROPPED, and XQ.JOB reports it.
 	LateDeadLetters  = 7 // The dead letter of a job that was parked or held has its recorded error and attempts.
+	Retry            = 7 // XQ.RETRY.
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 )

@@ -1,0 +1,67 @@
+package commands
+
+import (
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// XQ.RETRY key group id [id ...]: makes parked and retrying jobs deliverable now.
+var xqRetry = Parsed(Command{
+	Name: "xq.retry", Syntax: "XQ.RETRY key group id [id ...]",
+	Summary: "Retries parked jobs, and ends the backoff of jobs that are retrying.",
+	Differences: "Returns a number per ID: 1 if the job is parked or retrying, or 0 (the job is unchanged). A parked job starts again with " +
+		"its first attempt, and a retrying one keeps its attempts. The group's order and limits still apply. For dead jobs, use XQ.REDRIVE.",
+	Since: "0.7.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of pending entries.",
+	Level:     feature.Retry,
+	Arguments: []Argument{KeyArgument, groupArgument, {Name: "id", Type: "string", Multiple: true}},
+	Arity:     -4, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
+	Keys:  OneKey(1, "RW", "update"),
+	Class: Log,
+	Prefetch: func(t *Prefetcher, args [][]byte) {
+		s := t.stream(args[1])
+		eachID(s, args[3:], func(id streams.ID) { t.one(s, id, streams.PackEntries) })
+	},
+}, func(args [][]byte) ([][]byte, error) { return args[3:], checkIDs(args[3:]) }, runXQRetry, nonePending)
+
+func runXQRetry(c *Call, ids [][]byte) error {
+	k, q, err := groupOfOwner(c)
+	if err != nil {
+		return err
+	}
+	if !q.Policy().Queue() {
+		return errNotQueue
+	}
+	c.Out = wire.AppendArray(c.Out, len(ids))
+	for _, text := range ids {
+		id, _ := streams.ParseID(text, 0)
+		retried := int64(0)
+		if c.Applying && retryJob(c, q, id) {
+			retried = 1
+		}
+		c.Out = wire.AppendInt(c.Out, retried)
+	}
+	if q.isReleased {
+		c.SignalKey(k, c.Args[1])
+	}
+	return nil
+}
+
+func retryJob(c *Call, q *queueGroup, id streams.ID) bool {
+	p, pending := q.Get(id)
+	if !pending {
+		return false
+	}
+	switch state := q.Job(q.s.Stream, id, c.Now, c.LeaderSince).State; {
+	case state == groups.JobParked:
+		q.Ack(id)
+		offerAgain(c, q.s, q.Group, id)
+		q.isReleased = true
+	case state != groups.JobRetrying:
+		return false
+	case p.Due > c.Now && !p.Waits():
+		holdDelivery(c, q, p, p.Count, 0)
+	}
+	return true
+}
