@@ -16,6 +16,9 @@ type GroupWarning struct {
 	// ZeroLimits names the options, separated by spaces, that make the stream delete every entry.
 	// Such a warning needs no group.
 	ZeroLimits string `json:"zero_limits,omitempty"`
+	// RetentionBlockedBy is the option that keeps the stream's retention from deleting anything: ACKED, REFUSE or REFUSEBYTES.
+	// Such a warning needs no group either.
+	RetentionBlockedBy string `json:"retention_blocked_by,omitempty"`
 }
 
 // MergeGroupWarnings sorts the warnings in place, and adds up those of a topic's shards.
@@ -26,5 +29,6 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		to.Parked += from.Parked
 		to.Outdated = to.Outdated || from.Outdated
 		to.ZeroLimits = cmp.Or(to.ZeroLimits, from.ZeroLimits)
+		to.RetentionBlockedBy = cmp.Or(to.RetentionBlockedBy, from.RetentionBlockedBy)
 	})
 }

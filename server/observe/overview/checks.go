@@ -104,8 +104,9 @@ var checks = []check{
 	{DeadLetters, warning, (*Report).checkDeadLetters},
 	{"jobs-parked", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.Parked > 0, "has "+display.Count(w.Parked, "parked job", "parked jobs"),
-			"Set DEADLETTER to move jobs that failed with FATAL to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.")
+			"They failed permanently. Retry or cancel them in the console or with millrace job, or set DEADLETTER to move them to a dead-letter queue.")
 	})},
+	{"retention-blocked", warning, (*Report).checkBlockedRetention},
 	{"archive-gap", warning, (*Report).checkArchiveGap},
 	{"backup-late", warning, (*Report).checkBackups},
 	{"backup-left", warning, eachNode(func(_ *Report, n *Node) Finding {

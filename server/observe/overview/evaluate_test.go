@@ -187,7 +187,13 @@ func TestFindings(t *testing.T) {
 		{"retention-zero", "s deletes every entry, because it has MAXBYTES 0 and MAXAGE 0 without ACKED", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", ZeroLimits: "MAXBYTES MAXAGE"}}
 		}, none},
-		{"jobs-parked", "s / g has 2 parked jobs. Set DEADLETTER", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
+		{"retention-blocked", "s deletes no entries, because its retention has ACKED", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", RetentionBlockedBy: "ACKED"}}
+		}, none},
+		{"retention-blocked", "because REFUSE does not exceed MAXLEN", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", RetentionBlockedBy: "REFUSE"}}
+		}, none},
+		{"jobs-parked", "s / g has 2 parked jobs. They failed permanently. Retry", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
 		{"queue-level-too-low", "Upgrade the remaining nodes, then run", func(r shop) {
 			r.GroupWarnings, r.Nodes[2].Version = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}}, "1"
 		}, none},

@@ -42,3 +42,21 @@ func (r *Report) checkZeroLimits() {
 		}
 	}
 }
+
+func (r *Report) checkBlockedRetention() {
+	for _, w := range r.GroupWarnings {
+		f := Finding{About: w.Stream.Short(), Database: w.Database, Stream: w.Stream}
+		switch option := w.RetentionBlockedBy; option {
+		case "":
+			continue
+		case "ACKED":
+			f.Says = "deletes no entries, because its retention has ACKED and it has no consumer group"
+			f.More = "Start a consumer, or use XQ.ALTER to UNSET ACKED, which lets retention delete unread entries."
+		default:
+			limit := map[string]string{"REFUSE": "MAXLEN", "REFUSEBYTES": "MAXBYTES"}[option]
+			f.Says = "rejects new entries before its retention deletes any, because " + option + " does not exceed " + limit
+			f.More = "Once it is full, it stays full. Use XQ.ALTER to raise " + option + ", or to lower " + limit + "."
+		}
+		r.add(f)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
@@ -61,6 +62,28 @@ func TestBlockingJobIsNamed(t *testing.T) {
 			if got := f.Shown[0].Rules.Backlogs; len(got) != 1 || got[0].Value != "b" || got[0].Blocker.ID != "2-0" {
 				t.Errorf("level %d: the backlogs are %+v", level, got)
 			}
+		}
+	}
+}
+
+func TestRetentionThatCannotTakeEffectIsReported(t *testing.T) {
+	for lines, want := range map[string]string{
+		"XQ.SET jobs MAXLEN 0 ACKED REFUSE 9":                  "",
+		"XQ.SET jobs MAXLEN 0 ACKED\nXGROUP DESTROY jobs g":    "ACKED",
+		"XQ.SET jobs MAXAGE 1000 ACKED\nXGROUP DESTROY jobs g": "ACKED",
+		"XQ.SET jobs MAXLEN 9 ACKED\nXGROUP DESTROY jobs g":    "",
+		"XQ.SET jobs MAXLEN 9 ACKED REFUSE 9":                  "REFUSE",
+		"XQ.SET jobs MAXLEN 9 MAXAGE 1000 ACKED REFUSE 9":      "",
+		"XQ.SET jobs MAXBYTES 900000 ACKED REFUSEBYTES 800000": "REFUSEBYTES",
+	} {
+		m := queueWith(t, feature.Newest, "", "ab")
+		m.expect(t, lines)
+		got := ""
+		for _, w := range (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, FixedLimits: true, MayLag: aMinute}) {
+			got += w.RetentionBlockedBy
+		}
+		if got != want {
+			t.Errorf("%q: blocked by %q, want %q", lines, got, want)
 		}
 	}
 }

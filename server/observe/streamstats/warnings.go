@@ -15,7 +15,7 @@ import (
 const maxGroupWarnings = 100
 
 // GroupWarnings returns the first groups that have parked entries, or need a higher feature level,
-// and the streams that have a zero limit.
+// and the streams whose retention deletes everything or nothing.
 func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) {
 	last := stats.GroupWarning{Database: keyspace.MaxDatabases} // later streams are not needed
 	compact := func() {
@@ -51,9 +51,28 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		}
 	}
 	s := streamOf(k)
-	report("", stats.GroupWarning{ZeroLimits: strings.Join(commands.ZeroLimits(s.Retention()), " ")})
+	report("", stats.GroupWarning{ZeroLimits: strings.Join(commands.ZeroLimits(s.Retention()), " "), RetentionBlockedBy: retentionBlockedBy(s)})
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		report(name, stats.GroupWarning{Parked: g.Parked(), Outdated: z.view.IsOutdated(s, g)})
 		return true
 	})
+}
+
+// retentionBlockedBy returns GroupWarning.RetentionBlockedBy.
+func retentionBlockedBy(s *keyspace.StreamValue) string {
+	r := s.Retention()
+	if r == nil {
+		return ""
+	}
+	byLength, byBytes, byAge := r.MaxLen >= 0, r.MaxBytes >= 0, r.MaxAge >= 0
+	exceeds := byLength && s.Len() > uint64(r.MaxLen) || byBytes && s.EntryBytes() > r.MaxBytes || byAge && s.Len() > 0
+	switch {
+	case r.Acked && exceeds && s.NumGroups() == 0:
+		return "ACKED"
+	case byLength && !byBytes && !byAge && r.Refuse > 0 && r.Refuse <= r.MaxLen:
+		return "REFUSE"
+	case byBytes && !byLength && !byAge && r.RefuseBytes > 0 && r.RefuseBytes <= r.MaxBytes:
+		return "REFUSEBYTES"
+	}
+	return ""
 }
