@@ -60,6 +60,35 @@ func (l *layout) hasNames(declared bool) bool {
 	return false
 }
 
+var (
+	digits       = regexp.MustCompile(`\d+`)
+	alphanumeric = regexp.MustCompile(`[[:alnum:]]`)
+	idPrefix     = regexp.MustCompile(`^[[:alpha:]]+[-_:/#.]`)
+)
+
+// resemblesRows reports whether the first cell of a single column is an identifier like those in the
+// lines below it. The last line may be incomplete.
+func resemblesRows(first string, lines []string) bool {
+	const minRandom = 8 // the length from which equal lengths are no coincidence
+	alike := func(row string) bool {
+		prefix := idPrefix.FindString(first)
+		return digits.ReplaceAllString(first, "0") == digits.ReplaceAllString(row, "0") ||
+			prefix != "" && strings.HasPrefix(row, prefix) ||
+			len(first) >= minRandom && alphanumeric.ReplaceAllString(first, "x") == alphanumeric.ReplaceAllString(row, "x")
+	}
+	matches, others := 0, 0
+	for _, line := range lines {
+		switch row := strings.Trim(line, delimiters+" \r\""); {
+		case row == "":
+		case alike(row):
+			matches++
+		default:
+			others++
+		}
+	}
+	return digits.MatchString(first) && matches > others
+}
+
 // titleMayBeHeader reports whether the title looks like the name of the first column.
 func (l *layout) titleMayBeHeader() bool {
 	if l.title == nil || strings.HasPrefix(l.title[0], "sep=") {

@@ -116,6 +116,10 @@ func (p *parser) oneColumn(head string, delimiter rune) (*layout, error) {
 			if titleAtStart.MatchString(head) {
 				return nil, fmt.Errorf("line %d may be a title or the header: pass --header-line, or --format lines for plain text", i+1)
 			}
+			if resemblesRows(name, strings.Split(head, "\n")[i+1:]) {
+				return nil, fmt.Errorf("line %d resembles the rows below it: for a list without a header, pass --format lines; "+
+					"if it is the header, pass --format csv", i+1)
+			}
 			p.Notify(fmt.Sprintf("Reading %.24q as the header of one column; see --header-line and --format.", name))
 		}
 		l.line = i + 1

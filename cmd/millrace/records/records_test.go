@@ -30,6 +30,13 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		input, want string // * in want matches any text
 	}{
 		{input: "", want: ""},
+		{csvFile, "ch_3Nq1\nch_3Nq2\nch_3Nq3", "line 1 resembles*--format lines*"},
+		{csvFile, "\"A-17\"\r\n\"A-170\"\r\n", "line 1 resembles*"},
+		{csvFile, "ch_3NqAx7\nch_9ZZ\nch_bQ2c\n", "line 1 resembles*"},
+		{csvFile, "e8400-e29b\n6ba7b-9dad\n", "line 1 resembles*"},
+		{csvFile, "order_id\norder_1\n", "2:order_id|order_1"},
+		{csvFile, "sha256\nab12cd\n", "2:sha256|ab12cd"},
+		{records.Options{Format: "csv"}, "ch_3Nq1\nch_3Nq2", "2:ch_3Nq1|ch_3Nq2"},
 		{input: `{"a": 1.50, "b": {"c": [1, null]}, "a": "null", "s": "\u00e9\ud83d\ude00\ufffd"}`, want: "1:a|1.50|b|{\"c\":[1,null]}|a|null|s|é😀\ufffd"},
 		{input: "\ufeff{\"a\":1}\r\n\r\n\ufeff{\"a\":2}", want: "1:a|1 3:a|2"},
 		{input: "[\n{\"a\":\n1},\n{\"a\":2}]\n[]", want: "2:a|1 4:a|2"},
