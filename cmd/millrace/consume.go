@@ -30,6 +30,8 @@ func newConsume() *cobra.Command {
 	flags.StringVarP(&o.Group, "group", "g", "", "`name` of the consumer group")
 	flags.StringVar(&o.Consumer, "consumer", "", "unique `name` of this consumer (default: generated)")
 	path := flags.String("exec", "", "`program` to run for each job; its arguments follow --")
+	flags.BoolVar(&program.Result, "result", false, "store a program's standard output as its job's result")
+	flags.BoolVar(&program.Progress, "progress", false, "store each line on file descriptor 3 as the job's progress")
 	flags.Var(numberFlag(&o.Concurrency, 1, 1000), "concurrency", "programs that run at a time")
 	flags.Var(lengthFlag(&program.Timeout), "timeout", "stop a program after this `duration`, and retry its job")
 	flags.Var(lengthFlag(&o.Drain), "drain", "`duration` for which programs may finish after SIGTERM")
@@ -52,9 +54,9 @@ func newConsume() *cobra.Command {
 			}
 			program.Args, program.Stream, program.Group = append([]string{*path}, args[1:]...), o.Stream, o.Group
 			program.Stdout, program.Stderr = c.OutOrStdout(), c.ErrOrStderr()
-			o.Handle, o.Batch = program.Handle, 1
-		case len(args) > 1 || o.Concurrency > 1 || program.Timeout > 0:
-			return usageError{errors.New("--concurrency, --timeout and arguments need --exec")}
+			o.Handle, o.Batch, o.StoresResults = program.Handle, 1, program.Result
+		case len(args) > 1 || o.Concurrency > 1 || program.Timeout > 0 || program.Result || program.Progress:
+			return usageError{errors.New("--concurrency, --timeout, --result, --progress and arguments need --exec")}
 		}
 		return c.connected(func(s *client.Session) error {
 			c.outlastOutages(s)

@@ -25,8 +25,8 @@ const (
 )
 
 func newJob() *cobra.Command {
-	return parentCommand("job", "List, show, wait for, cancel and find the jobs of a work queue",
-		newJobList(), newJobShow(), newJobWait(), newJobCancel(), newJobFind())
+	return parentCommand("job", "List, show, wait for, retry, cancel and find the jobs of a work queue",
+		newJobList(), newJobShow(), newJobWait(), newJobRetry(), newJobCancel(), newJobFind())
 }
 
 // addQueue adds --group to a command that defaults to the only work queue.
@@ -98,7 +98,7 @@ func newJobWait() *cobra.Command {
 	})
 }
 
-const whyUnknown = "does not exist, was skipped, or has no record: finished jobs and the names of due schedules need millrace group set --history"
+const whyUnknown = "does not exist, was skipped, or has no record: finished jobs need millrace group set --history"
 
 // outcomeError is the state of a job that is not done at the end of a wait.
 type outcomeError string
@@ -125,15 +125,20 @@ func (e outcomeError) exitCode() int {
 	return exitJobUnknown
 }
 
+func newJobRetry() *cobra.Command {
+	c := newClientCommand("retry stream id|name ...", "Retry parked jobs, or end the backoff of retrying ones",
+		"  millrace job retry jobs 1798761600000-0")
+	group := c.addQueue()
+	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		return a.RetryJobs(ctx, args[0], *group, args[1:])
+	})
+}
+
 func newJobCancel() *cobra.Command {
 	c := newClientCommand("cancel stream id ...", "Cancel jobs and delete their entries, for all groups",
-		"  millrace job cancel jobs 1798761600000-0")
+		"  millrace job cancel jobs 1798761600000-0\n  millrace job cancel jobs report")
+	c.Long = "Cancel jobs and delete their entries, for all groups. The name of a schedule\nworks in place of an ID."
 	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		for _, id := range args[1:] {
-			if !entryID.MatchString(id) {
-				return nil, usageError{fmt.Errorf("%q is not the ID of a job; for a schedule, use millrace schedule cancel", id)}
-			}
-		}
 		return a.CancelJobs(ctx, args[0], args[1:])
 	})
 }

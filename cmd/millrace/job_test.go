@@ -45,6 +45,16 @@ func TestJobList(t *testing.T) {
 	})
 }
 
+func TestJobRetryAndDroppedResult(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XQ.ALTER q GROUP g UNSET DEADLETTER; XQ.NACK q g c FATAL IDS 2 1-1 3-1 ERROR boom", 1, "job retry q 1-1 2-1", "retried 1 job; neither parked nor retrying: 2-1"},
+		{"", 0, "job show q 1-1", "waiting"},
+		{"XQ.ACK q g 2-1 x DROPPED", 0, "job show q 2-1", "result (dropped"},
+		{"", 0, "job show q 2-1 --json", `"result": null, "result_dropped": true`},
+		{"XQ.ALTER q GROUP g DEADLETTER 5 {q}.dead; XREADGROUP GROUP g c STREAMS q >", 0, "dlq list q", "3-1 g 1 k=a boom"},
+	})
+}
+
 func TestJobShowAndCancel(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"", 0, "group set q g --history 2h", "Changed"},
@@ -58,7 +68,11 @@ func TestJobShowAndCancel(t *testing.T) {
 		{"XQ.SCHEDULE q 9-9 IN 3600000 * k a", 0, "job show q 9-9 --name", "scheduled"},
 		{"", 1, "job show missing 1-1", "no such stream"},
 		{"", 1, "job show q 1-1 -g plain", "not a work queue"},
-		{"", 64, "job cancel q 2-1 report", "schedule cancel"},
+		{"XQ.SCHEDULE q report IN 3600000 * k a", 0, "job cancel q report 9-9", "Canceled 2 jobs."},
+		{"", 1, "job cancel q report", "canceled 0 jobs; already finished"},
+		{"XQ.SCHEDULE q report IN 0 * k a", 6, "job wait q report --timeout 1s", "waiting"},
+		{"", 0, "job cancel q report", "Canceled 1 job."},
+		{"XADD new 1-1 k a", 0, "job cancel new 1-1", "Canceled 1 job."},
 		{"", 0, "job cancel q 2-1 2-1", "Canceled 1 job."},
 		{"", 1, "job cancel q 1-1 4-1", "canceled 1 job; already finished"},
 		{"XQ.SET q GROUP plain ACKWAIT 1000", 1, "job show q 4-1", "pass --group"},

@@ -29,7 +29,7 @@ func newToken() *cobra.Command {
 	own := newFlagGroup("Token")
 	own.Flags.StringArrayVar(&scope.Streams, "stream", nil, "permit the stream with this `name`; can be repeated")
 	own.Flags.StringArrayVar(&scope.Prefixes, "prefix", nil, "permit the streams whose names begin with this literal `text`; can be repeated")
-	own.Flags.StringArrayVar(&ids, "job", nil, "permit only the job with this `ID` instead of its stream; can be repeated")
+	own.Flags.StringArrayVar(&ids, "job", nil, "permit only the job with this `ID` or schedule name instead of its stream; can be repeated")
 	own.Flags.StringVar(&group, "group", "", "the `name` of the jobs' consumer group")
 	own.Flags.Var(lengthFlag(&ttl), "ttl", "how long the token is valid")
 	addFlags(cmd, append([]config.FlagGroup{own}, config.Flags("http-token-key")...))

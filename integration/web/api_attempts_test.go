@@ -77,6 +77,24 @@ func TestAPIConsumeCountsAttempts(t *testing.T) {
 			}
 		})
 	}
+	t.Run("jobs that are released with a failure arrive once", func(t *testing.T) {
+		conn := grpcTo(t, p.Console())
+		for round := range 20 {
+			name := fmt.Sprintf("{once%d}", round)
+			first := queue(t, name, 2, "EXCLUSIVE")
+			node.MustDo(t, c, "XQ.ALTER", name, "GROUP", "g", "DEADLETTER", 1, name+":dead") // so the later job is due at once
+			first.MaxPending = 100
+			call := begin(t, conn, first)
+			ids := idsOf(must.Get(call.Recv())(t))
+			check(t, call.Send(&api.ConsumeRequest{Fail: ids[:1], Release: ids[1:]}))
+			receive(t, call, "2-0", 1)
+			check(t, call.Send(&api.ConsumeRequest{Acknowledge: ids[1:]}))
+			if response := must.Get(call.Recv())(t); len(response.Deliveries) > 0 {
+				t.Fatalf("round %d: the job has arrived twice", round)
+			}
+			check(t, call.CloseSend())
+		}
+	})
 	t.Run("a stop that cannot release its jobs fails", func(t *testing.T) {
 		node.MustDo(t, c, "ACL", "SETUSER", "shop", "on", ">sesame", "~*", "+@all", "-xq.nack")
 		ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Basic c2hvcDpzZXNhbWU=")

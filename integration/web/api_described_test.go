@@ -36,6 +36,8 @@ var describedCalls = []struct{ operation, query, body string }{
 	{"POST /v1/streams/{stream}/groups/{group}/settings", "", `{"settings": {"ack_wait_ms": 30000, "max_deliveries": 3}, "unset": ["rate"]}`},
 	{"GET /v1/streams/{stream}/groups/{group}/settings", "", ""},
 	{"POST /v1/streams/{stream}/groups/{group}/redrive", "", ""},
+	{"GET /v1/streams/{stream}/groups/{group}/jobs", "?state=waiting", ""},
+	{"GET /v1/streams/{stream}/groups/{group}/job-counts", "", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}", "", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}/follow", "", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/named-jobs/{name}", "", ""},

@@ -64,7 +64,7 @@ func TestAPIJobs(t *testing.T) {
 	playAPI(t, p, "s", []apiStep{
 		{get + "1-0", "", 200, `{"id": "1-0", "state": "waiting", "attempts": 0}`},
 		{get + "9-0/follow", "", 200, `{"reason": "unknown"}`},
-		{get + "x/follow", "", 400, "Invalid stream ID"},
+		{get + "x/follow", "", 200, `"unknown"`},
 		{"GET groups/plain/jobs/1-0/follow", "", 404, "NOGROUP"},
 		{"PUT groups/plain", "", 200, ""},
 		{"GET groups/plain/jobs/1-0", "", 400, "not a work queue"},
@@ -197,6 +197,39 @@ func TestTokenPermitsOnlyItsJobs(t *testing.T) {
 	node.MustDo(t, c, "ACL", "SETUSER", "browser", "%R~s", "-@all", "+@read")
 	node.MustDo(t, c, "XQ.NACK", "s", "g", "ann", "FATAL", "IDS", 1, "1-0", "ERROR", "secret")
 	get("s/groups/g/jobs/1-0", token).want(t, 200, `{"id": "1-0", "state": "dead"}`)
+}
+
+func TestAPIAcceptsTheNameOfADelayedJob(t *testing.T) {
+	t.Parallel()
+	p := node.NewServer(t, t.TempDir(), "--http-token-key", tokenKey, "--http-token-user", "browser")
+	c, url := p.Client(), p.Console()+"/v1/streams/s/"
+	addJobs(t, c, 0)
+	node.MustDo(t, c, "XQ.ALTER", "s", "GROUP", "g", "UNSET", "HISTORY")
+	node.MustDo(t, c, "ACL", "SETUSER", "browser", "on", "%R~s", "+@read")
+	scope := readtoken.Scope{Jobs: []readtoken.Job{{Stream: "s", Group: "g", ID: "later"}, {Stream: "s", Group: "g", ID: "2030-12"}}}
+	token := must.Get(readtoken.Sign(tokenKey, scope, time.Now().Add(time.Hour)))(t)
+	for _, name := range []string{"later", "2030-12"} {
+		node.MustDo(t, c, "XQ.SCHEDULE", "s", name, "IN", 3_600_000, "*", "f", "v")
+		request(t, "GET", url+"groups/g/jobs/"+name, "").want(t, 200, `"scheduled"`)
+	}
+	request(t, "GET", url+"groups/g/jobs?state=scheduled&count=1", "").want(t, 200, `"name": "later"`)
+	request(t, "GET", url+"groups/g/jobs?state=pending", "").want(t, 400, "state must be one of")
+	request(t, "GET", url+"groups/g/job-counts", "").want(t, 200, `"scheduled": 2`)
+	request(t, "GET", url+"groups/g/jobs/2030-12?token="+token, "").want(t, 200, `"unknown"`) // the token names an entry
+	request(t, "POST", url+"jobs/2030-12/cancel", "").want(t, 200, `"cancelled": true`)
+
+	follow := must.Get(api.NewJobsClient(grpcTo(t, p.Console())).Follow(withToken(t, token), &api.JobRequest{Stream: "s", Group: "g", Id: "later"}))(t)
+	for _, want := range []string{"scheduled", "waiting"} {
+		if job := must.Get(follow.Recv())(t); job.State != want {
+			t.Fatalf("the job is %v, want %s", job, want)
+		}
+		if want == "scheduled" {
+			node.MustDo(t, c, "XQ.SCHEDULE", "s", "later", "IN", 0, "*", "f", "v")
+		}
+	}
+	request(t, "POST", url+"jobs/later/cancel", "").want(t, 200, `"cancelled": true`)
+	wantLastState(t, follow, "unknown")
+	request(t, "POST", url+"jobs/later/cancel", "").want(t, 200, `"cancelled": false`)
 }
 
 // A change that a token may not see causes no event.

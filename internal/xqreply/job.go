@@ -27,9 +27,10 @@ type Job struct {
 	Consumer, Error  string
 	Due, Finished    int64 // Unix ms
 	Progress, Result *string
+	ResultDropped    bool
 
 	DeadID, RedrivenAs string
-	Revision           string
+	Revision           string // empty if ORNEW has answered for a group that is not a work queue yet
 	Name               string // of a schedule, in a reply of XQ.JOBS
 }
 
@@ -71,7 +72,8 @@ func jobIn(value any) Job {
 		ID: f.Text("id"), State: f.Text("state"), Attempts: optional[int64](f["attempts"]),
 		Consumer: f.Text("consumer"), Error: f.Text("error"), Due: f.Int("due"), Finished: f.Int("finished"),
 		Progress: optional[string](f["progress"]), Result: optional[string](f["result"]),
-		DeadID: f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"), Name: f.Text("name"),
+		ResultDropped: f.Int("result-dropped") == 1,
+		DeadID:        f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"), Name: f.Text("name"),
 	}
 }
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Job returns the state of a job.
@@ -19,6 +19,34 @@ func (c Client) Job(stream, group, id string) (xqreply.Job, error) {
 // NamedJob returns the state of a schedule, or of the latest job that it has added.
 func (c Client) NamedJob(stream, group, name string) (xqreply.Job, error) {
 	return xqreply.JobOf(c.Do("XQ.JOB", stream, group, "NAME", name))
+}
+
+// IsID reports whether a text can be the ID of an entry. It can still be a name, such as "2030-12".
+func IsID(ref string) bool {
+	_, ok := streams.ParseID([]byte(ref), 0)
+	return ok && ref != "-" && ref != "+"
+}
+
+// FindJob returns the state of a job. ref is its ID, or the name of its schedule.
+func (c Client) FindJob(stream, group, ref string) (xqreply.Job, error) {
+	return c.findJob(stream, group, ref)
+}
+
+func (c Client) findJob(stream, group, ref string, options ...any) (xqreply.Job, error) {
+	ask := func(selector ...any) (xqreply.Job, error) {
+		return xqreply.JobOf(c.Do(slices.Concat([]any{"XQ.JOB", stream, group}, selector, options)...))
+	}
+	if !IsID(ref) {
+		return ask("NAME", ref)
+	}
+	j, err := ask(ref)
+	if err != nil || j.State != xqreply.JobUnknown {
+		return j, err
+	}
+	if named, err := ask("NAME", ref); err != nil || named.State != xqreply.JobUnknown {
+		return named, err
+	}
+	return j, nil
 }
 
 // AwaitJob is like Job, but blocks while the job is active and, unless since is empty, has that revision.
@@ -45,56 +73,20 @@ func (c Client) JobCounts(stream, group string) (map[string]int64, error) {
 	return counts, err
 }
 
-// Abort cancels jobs, and reports for each whether a work queue had not finished it.
-func (c Client) Abort(stream string, ids ...string) ([]bool, error) {
-	return c.once(append([]any{"XQ.ABORT", stream}, redisconn.Args(ids)...)...).BoolSlice()
-}
-
-// AbortRedriven cancels the jobs that redrives have added in the place of dead ones. It returns the IDs for which it canceled none.
-func (c Client) AbortRedriven(stream string, ids ...string) (others []string, err error) {
-	if len(ids) == 0 {
-		return nil, nil
-	}
-	queues, err := c.WorkQueues(stream)
-	if err != nil && !errcode.Is(err, errcode.NoSuchKey) {
-		return ids, err
-	}
-	for i, id := range ids {
-		aborted, err := c.abortSuccessors(stream, queues, id)
-		if err != nil {
-			return append(others, ids[i:]...), err
-		}
-		if !aborted {
-			others = append(others, id)
-		}
-	}
-	return others, nil
-}
-
-func (c Client) abortSuccessors(stream string, queues []xqreply.Group, id string) (bool, error) {
-	var successors []string
-	for _, g := range queues {
-		j, err := c.Job(stream, string(g.Name), id)
-		for err == nil && j.RedrivenAs != "" && !slices.Contains(successors, j.RedrivenAs) {
-			successors = append(successors, j.RedrivenAs)
-			j, err = c.Job(stream, string(g.Name), j.RedrivenAs)
-		}
-		if err != nil {
-			return false, err
-		}
-	}
-	if successors == nil {
-		return false, nil
-	}
-	aborted, err := c.Abort(stream, successors...)
-	return slices.Contains(aborted, true), err
+// Retry retries parked and retrying jobs now, and reports for each whether it was in one of those states.
+func (c Client) Retry(stream, group string, ids ...string) ([]bool, error) {
+	return c.once(append([]any{"XQ.RETRY", stream, group}, redisconn.Args(ids)...)...).BoolSlice()
 }
 
 // WorkQueues returns the groups of a stream that are work queues.
 func (c Client) WorkQueues(stream string) ([]xqreply.Group, error) {
 	info, err := c.Info(stream)
+	return workQueuesOf(info), err
+}
+
+func workQueuesOf(info xqreply.Info) []xqreply.Group {
 	return slices.DeleteFunc(info.Groups, func(g xqreply.Group) bool {
 		_, isQueue := queueopts.Get(g.Settings, "ACKWAIT")
 		return !isQueue
-	}), err
+	})
 }

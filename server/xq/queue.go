@@ -61,6 +61,15 @@ func (c Client) Ack(j Jobs, results [][]byte) (int64, error) {
 	return c.Do(args...).Int64()
 }
 
+// AckAsDropped is like Ack, and records that the jobs' results could not be stored. It needs feature level 7.
+func (c Client) AckAsDropped(j Jobs) (int64, error) {
+	args := []any{"XQ.ACK", j.Stream, j.Group}
+	for _, id := range j.IDs {
+		args = append(args, id, "")
+	}
+	return c.Do(append(args, "DROPPED")...).Int64()
+}
+
 // Nack releases jobs, and returns those that the consumer does not own.
 func (c Client) Nack(j Jobs, f Failure) (lost []string, _ error) {
 	mode := "SILENT"

@@ -22,10 +22,11 @@ const (
 )
 
 type JobRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// The ID of the job, or the name of its schedule.
+	Id            string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -142,7 +143,7 @@ func (x *NamedJobRequest) GetName() string {
 	return ""
 }
 
-// The state of a job. Fields that do not apply are absent. A read token shows only id, state, progress and result.
+// The state of a job. Fields that do not apply are absent. A read token shows only id, state, progress, result and result_dropped.
 type Job struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    *string                `protobuf:"bytes,1,opt,name=id,proto3,oneof" json:"id,omitempty"`
@@ -162,7 +163,11 @@ type Job struct {
 	// The ID of the job's dead letter.
 	DeadId *string `protobuf:"bytes,10,opt,name=dead_id,json=deadId,proto3,oneof" json:"dead_id,omitempty"`
 	// The job's new ID, if a redrive has added it to the stream again.
-	RedrivenAs    *string `protobuf:"bytes,11,opt,name=redriven_as,json=redrivenAs,proto3,oneof" json:"redriven_as,omitempty"`
+	RedrivenAs *string `protobuf:"bytes,11,opt,name=redriven_as,json=redrivenAs,proto3,oneof" json:"redriven_as,omitempty"`
+	// True if the job is done, but its result could not be stored, usually because it was too large.
+	ResultDropped *bool `protobuf:"varint,12,opt,name=result_dropped,json=resultDropped,proto3,oneof" json:"result_dropped,omitempty"`
+	// The name of a schedule in a list.
+	Name          *string `protobuf:"bytes,13,opt,name=name,proto3,oneof" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -274,10 +279,25 @@ func (x *Job) GetRedrivenAs() string {
 	return ""
 }
 
+func (x *Job) GetResultDropped() bool {
+	if x != nil && x.ResultDropped != nil {
+		return *x.ResultDropped
+	}
+	return false
+}
+
+func (x *Job) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
 type CancelJobRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	// The ID of the job, or the name of its schedule.
+	Id            string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -371,6 +391,291 @@ func (x *CancelJobResponse) GetCancelled() bool {
 	return false
 }
 
+type ListJobsRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// One of scheduled, waiting, running, retrying, parked, done, dead and cancelled.
+	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// The maximum number of jobs. The default is 100, and a page has at most 1,000.
+	Count int32 `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
+	// The next_cursor of the previous page.
+	Cursor        string `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListJobsRequest) Reset() {
+	*x = ListJobsRequest{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListJobsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListJobsRequest) ProtoMessage() {}
+
+func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
+func (*ListJobsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ListJobsRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *ListJobsRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *ListJobsRequest) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *ListJobsRequest) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *ListJobsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ListJobsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Jobs  []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	// Empty after the last page. Earlier pages can be short or empty.
+	NextCursor    string `protobuf:"bytes,2,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListJobsResponse) Reset() {
+	*x = ListJobsResponse{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListJobsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListJobsResponse) ProtoMessage() {}
+
+func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListJobsResponse.ProtoReflect.Descriptor instead.
+func (*ListJobsResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ListJobsResponse) GetJobs() []*Job {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+func (x *ListJobsResponse) GetNextCursor() string {
+	if x != nil {
+		return x.NextCursor
+	}
+	return ""
+}
+
+type CountJobsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountJobsRequest) Reset() {
+	*x = CountJobsRequest{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountJobsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountJobsRequest) ProtoMessage() {}
+
+func (x *CountJobsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountJobsRequest.ProtoReflect.Descriptor instead.
+func (*CountJobsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *CountJobsRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *CountJobsRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+// Finished jobs count while they have a record. If the group has a filter, waiting is an upper bound.
+type JobCounts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Scheduled     int64                  `protobuf:"varint,1,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	Waiting       int64                  `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Running       int64                  `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`
+	Retrying      int64                  `protobuf:"varint,4,opt,name=retrying,proto3" json:"retrying,omitempty"`
+	Parked        int64                  `protobuf:"varint,5,opt,name=parked,proto3" json:"parked,omitempty"`
+	Done          int64                  `protobuf:"varint,6,opt,name=done,proto3" json:"done,omitempty"`
+	Dead          int64                  `protobuf:"varint,7,opt,name=dead,proto3" json:"dead,omitempty"`
+	Cancelled     int64                  `protobuf:"varint,8,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobCounts) Reset() {
+	*x = JobCounts{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobCounts) ProtoMessage() {}
+
+func (x *JobCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobCounts.ProtoReflect.Descriptor instead.
+func (*JobCounts) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *JobCounts) GetScheduled() int64 {
+	if x != nil {
+		return x.Scheduled
+	}
+	return 0
+}
+
+func (x *JobCounts) GetWaiting() int64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *JobCounts) GetRunning() int64 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
+}
+
+func (x *JobCounts) GetRetrying() int64 {
+	if x != nil {
+		return x.Retrying
+	}
+	return 0
+}
+
+func (x *JobCounts) GetParked() int64 {
+	if x != nil {
+		return x.Parked
+	}
+	return 0
+}
+
+func (x *JobCounts) GetDone() int64 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *JobCounts) GetDead() int64 {
+	if x != nil {
+		return x.Dead
+	}
+	return 0
+}
+
+func (x *JobCounts) GetCancelled() int64 {
+	if x != nil {
+		return x.Cancelled
+	}
+	return 0
+}
+
 var File_millrace_v1_jobs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_jobs_proto_rawDesc = "" +
@@ -384,7 +689,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x0fNamedJobRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"\xcb\x03\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\xac\x04\n" +
 	"\x03Job\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tH\x00R\x02id\x88\x01\x01\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1f\n" +
@@ -399,7 +704,10 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\adead_id\x18\n" +
 	" \x01(\tH\bR\x06deadId\x88\x01\x01\x12$\n" +
 	"\vredriven_as\x18\v \x01(\tH\tR\n" +
-	"redrivenAs\x88\x01\x01B\x05\n" +
+	"redrivenAs\x88\x01\x01\x12*\n" +
+	"\x0eresult_dropped\x18\f \x01(\bH\n" +
+	"R\rresultDropped\x88\x01\x01\x12\x17\n" +
+	"\x04name\x18\r \x01(\tH\vR\x04name\x88\x01\x01B\x05\n" +
 	"\x03_idB\v\n" +
 	"\t_attemptsB\v\n" +
 	"\t_consumerB\t\n" +
@@ -410,17 +718,43 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\a_resultB\n" +
 	"\n" +
 	"\b_dead_idB\x0e\n" +
-	"\f_redriven_as\":\n" +
+	"\f_redriven_asB\x11\n" +
+	"\x0f_result_droppedB\a\n" +
+	"\x05_name\":\n" +
 	"\x10CancelJobRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\"1\n" +
 	"\x11CancelJobResponse\x12\x1c\n" +
-	"\tcancelled\x18\x01 \x01(\bR\tcancelled2\xf5\x01\n" +
+	"\tcancelled\x18\x01 \x01(\bR\tcancelled\"\x83\x01\n" +
+	"\x0fListJobsRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\tR\x05state\x12\x14\n" +
+	"\x05count\x18\x04 \x01(\x05R\x05count\x12\x16\n" +
+	"\x06cursor\x18\x05 \x01(\tR\x06cursor\"Y\n" +
+	"\x10ListJobsResponse\x12$\n" +
+	"\x04jobs\x18\x01 \x03(\v2\x10.millrace.v1.JobR\x04jobs\x12\x1f\n" +
+	"\vnext_cursor\x18\x02 \x01(\tR\n" +
+	"nextCursor\"@\n" +
+	"\x10CountJobsRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\xd7\x01\n" +
+	"\tJobCounts\x12\x1c\n" +
+	"\tscheduled\x18\x01 \x01(\x03R\tscheduled\x12\x18\n" +
+	"\awaiting\x18\x02 \x01(\x03R\awaiting\x12\x18\n" +
+	"\arunning\x18\x03 \x01(\x03R\arunning\x12\x1a\n" +
+	"\bretrying\x18\x04 \x01(\x03R\bretrying\x12\x16\n" +
+	"\x06parked\x18\x05 \x01(\x03R\x06parked\x12\x12\n" +
+	"\x04done\x18\x06 \x01(\x03R\x04done\x12\x12\n" +
+	"\x04dead\x18\a \x01(\x03R\x04dead\x12\x1c\n" +
+	"\tcancelled\x18\b \x01(\x03R\tcancelled2\xfa\x02\n" +
 	"\x04Jobs\x120\n" +
 	"\x03Get\x12\x17.millrace.v1.JobRequest\x1a\x10.millrace.v1.Job\x12;\n" +
 	"\tGetByName\x12\x1c.millrace.v1.NamedJobRequest\x1a\x10.millrace.v1.Job\x125\n" +
 	"\x06Follow\x12\x17.millrace.v1.JobRequest\x1a\x10.millrace.v1.Job0\x01\x12G\n" +
-	"\x06Cancel\x12\x1d.millrace.v1.CancelJobRequest\x1a\x1e.millrace.v1.CancelJobResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
+	"\x06Cancel\x12\x1d.millrace.v1.CancelJobRequest\x1a\x1e.millrace.v1.CancelJobResponse\x12C\n" +
+	"\x04List\x12\x1c.millrace.v1.ListJobsRequest\x1a\x1d.millrace.v1.ListJobsResponse\x12>\n" +
+	"\x05Count\x12\x1d.millrace.v1.CountJobsRequest\x1a\x16.millrace.v1.JobCountsB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
 
 var (
 	file_millrace_v1_jobs_proto_rawDescOnce sync.Once
@@ -434,28 +768,37 @@ func file_millrace_v1_jobs_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_jobs_proto_rawDescData
 }
 
-var file_millrace_v1_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_millrace_v1_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_millrace_v1_jobs_proto_goTypes = []any{
 	(*JobRequest)(nil),        // 0: millrace.v1.JobRequest
 	(*NamedJobRequest)(nil),   // 1: millrace.v1.NamedJobRequest
 	(*Job)(nil),               // 2: millrace.v1.Job
 	(*CancelJobRequest)(nil),  // 3: millrace.v1.CancelJobRequest
 	(*CancelJobResponse)(nil), // 4: millrace.v1.CancelJobResponse
+	(*ListJobsRequest)(nil),   // 5: millrace.v1.ListJobsRequest
+	(*ListJobsResponse)(nil),  // 6: millrace.v1.ListJobsResponse
+	(*CountJobsRequest)(nil),  // 7: millrace.v1.CountJobsRequest
+	(*JobCounts)(nil),         // 8: millrace.v1.JobCounts
 }
 var file_millrace_v1_jobs_proto_depIdxs = []int32{
-	0, // 0: millrace.v1.Jobs.Get:input_type -> millrace.v1.JobRequest
-	1, // 1: millrace.v1.Jobs.GetByName:input_type -> millrace.v1.NamedJobRequest
-	0, // 2: millrace.v1.Jobs.Follow:input_type -> millrace.v1.JobRequest
-	3, // 3: millrace.v1.Jobs.Cancel:input_type -> millrace.v1.CancelJobRequest
-	2, // 4: millrace.v1.Jobs.Get:output_type -> millrace.v1.Job
-	2, // 5: millrace.v1.Jobs.GetByName:output_type -> millrace.v1.Job
-	2, // 6: millrace.v1.Jobs.Follow:output_type -> millrace.v1.Job
-	4, // 7: millrace.v1.Jobs.Cancel:output_type -> millrace.v1.CancelJobResponse
-	4, // [4:8] is the sub-list for method output_type
-	0, // [0:4] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	2, // 0: millrace.v1.ListJobsResponse.jobs:type_name -> millrace.v1.Job
+	0, // 1: millrace.v1.Jobs.Get:input_type -> millrace.v1.JobRequest
+	1, // 2: millrace.v1.Jobs.GetByName:input_type -> millrace.v1.NamedJobRequest
+	0, // 3: millrace.v1.Jobs.Follow:input_type -> millrace.v1.JobRequest
+	3, // 4: millrace.v1.Jobs.Cancel:input_type -> millrace.v1.CancelJobRequest
+	5, // 5: millrace.v1.Jobs.List:input_type -> millrace.v1.ListJobsRequest
+	7, // 6: millrace.v1.Jobs.Count:input_type -> millrace.v1.CountJobsRequest
+	2, // 7: millrace.v1.Jobs.Get:output_type -> millrace.v1.Job
+	2, // 8: millrace.v1.Jobs.GetByName:output_type -> millrace.v1.Job
+	2, // 9: millrace.v1.Jobs.Follow:output_type -> millrace.v1.Job
+	4, // 10: millrace.v1.Jobs.Cancel:output_type -> millrace.v1.CancelJobResponse
+	6, // 11: millrace.v1.Jobs.List:output_type -> millrace.v1.ListJobsResponse
+	8, // 12: millrace.v1.Jobs.Count:output_type -> millrace.v1.JobCounts
+	7, // [7:13] is the sub-list for method output_type
+	1, // [1:7] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_jobs_proto_init() }
@@ -470,7 +813,7 @@ func file_millrace_v1_jobs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_jobs_proto_rawDesc), len(file_millrace_v1_jobs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

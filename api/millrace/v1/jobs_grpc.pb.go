@@ -23,6 +23,8 @@ const (
 	Jobs_GetByName_FullMethodName = "/millrace.v1.Jobs/GetByName"
 	Jobs_Follow_FullMethodName    = "/millrace.v1.Jobs/Follow"
 	Jobs_Cancel_FullMethodName    = "/millrace.v1.Jobs/Cancel"
+	Jobs_List_FullMethodName      = "/millrace.v1.Jobs/List"
+	Jobs_Count_FullMethodName     = "/millrace.v1.Jobs/Count"
 )
 
 // JobsClient is the client API for Jobs service.
@@ -36,11 +38,15 @@ type JobsClient interface {
 	Get(ctx context.Context, in *JobRequest, opts ...grpc.CallOption) (*Job, error)
 	// Returns the state of a schedule, or of the latest job that it has added.
 	GetByName(ctx context.Context, in *NamedJobRequest, opts ...grpc.CallOption) (*Job, error)
-	// Streams the state of a job, and then its changes. The call ends after a state other than waiting, running or retrying.
+	// Streams the state of a job, and then its changes. The call ends after a state other than scheduled, waiting, running or retrying.
 	// Changes in quick succession may be combined.
 	Follow(ctx context.Context, in *JobRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Job], error)
 	// Cancels a job and deletes its entry, for all groups. If the job is running, its worker's next Extend reports it as lost.
 	Cancel(ctx context.Context, in *CancelJobRequest, opts ...grpc.CallOption) (*CancelJobResponse, error)
+	// Returns a page of the jobs in one state, the finished ones newest first.
+	List(ctx context.Context, in *ListJobsRequest, opts ...grpc.CallOption) (*ListJobsResponse, error)
+	// Returns the number of jobs in each state.
+	Count(ctx context.Context, in *CountJobsRequest, opts ...grpc.CallOption) (*JobCounts, error)
 }
 
 type jobsClient struct {
@@ -100,6 +106,26 @@ func (c *jobsClient) Cancel(ctx context.Context, in *CancelJobRequest, opts ...g
 	return out, nil
 }
 
+func (c *jobsClient) List(ctx context.Context, in *ListJobsRequest, opts ...grpc.CallOption) (*ListJobsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListJobsResponse)
+	err := c.cc.Invoke(ctx, Jobs_List_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *jobsClient) Count(ctx context.Context, in *CountJobsRequest, opts ...grpc.CallOption) (*JobCounts, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(JobCounts)
+	err := c.cc.Invoke(ctx, Jobs_Count_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // JobsServer is the server API for Jobs service.
 // All implementations must embed UnimplementedJobsServer
 // for forward compatibility.
@@ -111,11 +137,15 @@ type JobsServer interface {
 	Get(context.Context, *JobRequest) (*Job, error)
 	// Returns the state of a schedule, or of the latest job that it has added.
 	GetByName(context.Context, *NamedJobRequest) (*Job, error)
-	// Streams the state of a job, and then its changes. The call ends after a state other than waiting, running or retrying.
+	// Streams the state of a job, and then its changes. The call ends after a state other than scheduled, waiting, running or retrying.
 	// Changes in quick succession may be combined.
 	Follow(*JobRequest, grpc.ServerStreamingServer[Job]) error
 	// Cancels a job and deletes its entry, for all groups. If the job is running, its worker's next Extend reports it as lost.
 	Cancel(context.Context, *CancelJobRequest) (*CancelJobResponse, error)
+	// Returns a page of the jobs in one state, the finished ones newest first.
+	List(context.Context, *ListJobsRequest) (*ListJobsResponse, error)
+	// Returns the number of jobs in each state.
+	Count(context.Context, *CountJobsRequest) (*JobCounts, error)
 	mustEmbedUnimplementedJobsServer()
 }
 
@@ -137,6 +167,12 @@ func (UnimplementedJobsServer) Follow(*JobRequest, grpc.ServerStreamingServer[Jo
 }
 func (UnimplementedJobsServer) Cancel(context.Context, *CancelJobRequest) (*CancelJobResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Cancel not implemented")
+}
+func (UnimplementedJobsServer) List(context.Context, *ListJobsRequest) (*ListJobsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method List not implemented")
+}
+func (UnimplementedJobsServer) Count(context.Context, *CountJobsRequest) (*JobCounts, error) {
+	return nil, status.Error(codes.Unimplemented, "method Count not implemented")
 }
 func (UnimplementedJobsServer) mustEmbedUnimplementedJobsServer() {}
 func (UnimplementedJobsServer) testEmbeddedByValue()              {}
@@ -224,6 +260,42 @@ func _Jobs_Cancel_Handler(srv interface{}, ctx context.Context, dec func(interfa
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Jobs_List_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListJobsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(JobsServer).List(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Jobs_List_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(JobsServer).List(ctx, req.(*ListJobsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Jobs_Count_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CountJobsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(JobsServer).Count(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Jobs_Count_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(JobsServer).Count(ctx, req.(*CountJobsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Jobs_ServiceDesc is the grpc.ServiceDesc for Jobs service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -242,6 +314,14 @@ var Jobs_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Cancel",
 			Handler:    _Jobs_Cancel_Handler,
+		},
+		{
+			MethodName: "List",
+			Handler:    _Jobs_List_Handler,
+		},
+		{
+			MethodName: "Count",
+			Handler:    _Jobs_Count_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -31,6 +31,14 @@ type DeadLetter struct {
 	Fields   json.RawMessage `json:"fields"`
 }
 
+// knownAttempts returns nil if a permanent failure has replaced the number, as it did below feature level 7 for a parked job.
+func (d DeadLetter) knownAttempts() *int64 {
+	if int64(d.Attempts) >= client.ParkedDeliveries {
+		return nil
+	}
+	return new(int64(d.Attempts))
+}
+
 // DeadLetters is the oldest dead letters of a stream's groups.
 type DeadLetters struct {
 	DeadLetters []DeadLetter `json:"dead_letters"`
@@ -43,7 +51,7 @@ func (l DeadLetters) String() string {
 	}
 	t := newTable("ID", "TIME", "JOB", "GROUP", "ATTEMPTS", "FIELDS", "ERROR")
 	for _, d := range l.DeadLetters {
-		t.add(d.ID, formatTime(d.TimeMs), d.JobID, d.Group, d.Attempts, shortFields(d.Fields), shortError(cmp.Or(d.Error, d.Reason)))
+		t.add(d.ID, formatTime(d.TimeMs), d.JobID, d.Group, formatOptional(d.knownAttempts()), shortFields(d.Fields), shortError(cmp.Or(d.Error, d.Reason)))
 	}
 	return t.String() + more(l.Truncated)
 }

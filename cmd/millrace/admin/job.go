@@ -18,33 +18,39 @@ import (
 
 // Job is the state of a job. A field that does not apply has its zero value.
 type Job struct {
-	ID         string        `json:"id"`
-	Group      display.Text  `json:"group"`
-	State      string        `json:"state"`
-	Attempts   *int64        `json:"attempts"`
-	Consumer   display.Text  `json:"consumer"`
-	DueMs      int64         `json:"due_ms"`
-	FinishedMs int64         `json:"finished_ms"`
-	Error      display.Text  `json:"error"`
-	Progress   *display.Text `json:"progress"`
-	Result     *display.Text `json:"result"`
-	DeadID     string        `json:"dead_id"`
-	RedrivenAs string        `json:"redriven_as"`
+	ID            string        `json:"id"`
+	Group         display.Text  `json:"group"`
+	State         string        `json:"state"`
+	Attempts      *int64        `json:"attempts"`
+	Consumer      display.Text  `json:"consumer"`
+	DueMs         int64         `json:"due_ms"`
+	FinishedMs    int64         `json:"finished_ms"`
+	Error         display.Text  `json:"error"`
+	Progress      *display.Text `json:"progress"`
+	Result        *display.Text `json:"result"`
+	ResultDropped bool          `json:"result_dropped"`
+	DeadID        string        `json:"dead_id"`
+	RedrivenAs    string        `json:"redriven_as"`
 }
 
 func jobOf(group string, j xqreply.Job) Job {
 	return Job{
 		ID: j.ID, Group: display.Text(group), State: j.State, Attempts: j.Attempts, Consumer: display.Text(j.Consumer),
 		DueMs: j.Due, FinishedMs: j.Finished, Error: display.Text(j.Error),
-		Progress: (*display.Text)(j.Progress), Result: (*display.Text)(j.Result), DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
+		Progress: (*display.Text)(j.Progress), Result: (*display.Text)(j.Result), ResultDropped: j.ResultDropped,
+		DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
 	}
 }
 
 func (j Job) String() string {
+	result := formatOptional(j.Result)
+	if j.ResultDropped {
+		result = "(dropped: it was too large to store)"
+	}
 	t := table{
 		{"id", j.ID}, {"group", j.Group.String()}, {"state", j.State}, {"attempts", formatOptional(j.Attempts)},
 		{"consumer", j.Consumer.String()}, {"due", formatTime(j.DueMs)}, {"finished", formatTime(j.FinishedMs)},
-		{"progress", formatOptional(j.Progress)}, {"result", formatOptional(j.Result)},
+		{"progress", formatOptional(j.Progress)}, {"result", result},
 		{"dead letter", j.DeadID}, {"redriven as", j.RedrivenAs},
 	}
 	label := "error"
@@ -91,7 +97,7 @@ func (a *Admin) readJob(ctx context.Context, r JobRef) (xqreply.Job, error) {
 	if r.ByName {
 		return a.XQ(ctx).NamedJob(r.Stream, r.Group, r.Job)
 	}
-	return a.XQ(ctx).Job(r.Stream, r.Group, r.Job)
+	return a.XQ(ctx).FindJob(r.Stream, r.Group, r.Job)
 }
 
 // ShowJob returns the current state of a job.
@@ -136,26 +142,51 @@ func (a *Admin) AwaitJob(ctx context.Context, r JobRef, timeout time.Duration) (
 	return jobOf(r.Group, j), err
 }
 
-// CancelJobs cancels the unfinished ones among some jobs. It returns an error if there are others.
-func (a *Admin) CancelJobs(ctx context.Context, stream string, ids []string) (Done, error) {
-	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
-	canceled, err := a.XQ(ctx).Abort(stream, ids...)
+// CancelJobs cancels the unfinished ones among some jobs, given by their IDs or the names of their
+// schedules. It returns an error if there are others.
+func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (Done, error) {
+	refs = slices.Compact(slices.Sorted(slices.Values(refs)))
+	others, err := a.XQ(ctx).CancelJobs(stream, refs...)
+	count := display.Count(len(refs)-len(others), "job", "jobs")
+	switch {
+	case err != nil && len(others) == len(refs):
+		return Done{}, err
+	case err != nil:
+		return Done{}, fmt.Errorf("canceled %s, but not %s: %w", count, strings.Join(others, ", "), err)
+	case others != nil:
+		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
+	}
+	return done(len(refs), "Canceled %s.", count), nil
+}
+
+// RetryJobs retries the parked and retrying ones among some jobs. It returns an error if there are others.
+func (a *Admin) RetryJobs(ctx context.Context, stream, group string, refs []string) (Done, error) {
+	group, err := a.chooseQueue(ctx, stream, group)
+	if err != nil {
+		return Done{}, err
+	}
+	refs = slices.Compact(slices.Sorted(slices.Values(refs)))
+	ids := make([]string, len(refs))
+	for i, ref := range refs {
+		j, err := a.XQ(ctx).FindJob(stream, group, ref)
+		if err != nil {
+			return Done{}, err
+		}
+		ids[i] = cmp.Or(j.ID, "0-0")
+	}
+	retried, err := a.XQ(ctx).Retry(stream, group, ids...)
 	if err != nil {
 		return Done{}, err
 	}
 	var others []string
-	for i, ok := range canceled {
+	for i, ok := range retried {
 		if !ok {
-			others = append(others, ids[i])
+			others = append(others, refs[i])
 		}
 	}
-	others, err = a.XQ(ctx).AbortRedriven(stream, others...)
-	count := display.Count(len(ids)-len(others), "job", "jobs")
-	if err != nil {
-		return Done{}, fmt.Errorf("canceled %s; cannot check whether %s was redriven with a new ID: %w", count, strings.Join(others, " or "), err)
-	}
+	count := display.Count(len(refs)-len(others), "job", "jobs")
 	if others != nil {
-		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
+		return Done{}, fmt.Errorf("retried %s; neither parked nor retrying: %s; for dead jobs, use millrace dlq redrive", count, strings.Join(others, ", "))
 	}
-	return done(len(ids), "Canceled %s.", count), nil
+	return done(len(refs), "Retried %s.", count), nil
 }

@@ -142,7 +142,7 @@ func (f *jobFinder) addDeadLetter(ctx context.Context, d DeadLetter) error {
 	err := f.add(ctx, id.String(), d.Fields)
 	if i, listed := f.index[id.String()]; listed && f.found.Jobs[i].State == xqreply.JobUnknown {
 		f.found.Jobs[i].Job = Job{
-			ID: id.String(), Group: d.Group, State: xqreply.JobDead, Attempts: new(int64(d.Attempts)),
+			ID: id.String(), Group: d.Group, State: xqreply.JobDead, Attempts: d.knownAttempts(),
 			FinishedMs: d.TimeMs, Error: cmp.Or(d.Error, d.Reason), DeadID: d.ID,
 		}
 	}

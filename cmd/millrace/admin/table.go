@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errtext"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 )
 
@@ -82,13 +83,7 @@ func shortFields(encoded json.RawMessage) string {
 	return ansi.Truncate(client.FormatFields(fields), 28, "…")
 }
 
-// shortError returns a cell with the last line of an error that is not indented, as the frames of a stack trace are.
+// shortError returns a cell with the message of an error.
 func shortError(text display.Text) string {
-	var last string
-	for line := range strings.Lines(string(text)) {
-		if last == "" || !strings.ContainsAny(line[:1], " \t\r\n") {
-			last = strings.TrimRight(line, "\r\n")
-		}
-	}
-	return ansi.Truncate(display.Text(last).String(), 38, "…")
+	return ansi.Truncate(display.Text(errtext.Message(string(text))).String(), 38, "…")
 }

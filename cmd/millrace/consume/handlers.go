@@ -14,6 +14,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/child"
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/errtext"
 )
 
 // ExitFatal is the exit status for a job that must not be retried: EX_DATAERR of sysexits.h.
@@ -24,10 +25,10 @@ const maxError = 2000
 
 // Print returns a handler that writes each job to out.
 func Print(out io.Writer, format client.Format) Handler {
-	return func(ctx context.Context, e *client.Entry) error {
+	return func(ctx context.Context, a *Attempt) error {
 		written := make(chan error, 1)
 		go func() { // a blocked write cannot be interrupted, only abandoned
-			_, err := out.Write(format(e, nil))
+			_, err := out.Write(format(&a.Entry, nil))
 			written <- err
 		}()
 		select {
@@ -48,10 +49,13 @@ type Program struct {
 	Stream, Group  string
 	Timeout        time.Duration // 0 for no limit
 	Stdout, Stderr io.Writer
+	Result         bool // its standard output is the job's result
+	Progress       bool // its lines on file descriptor 3 are the job's progress
 }
 
 // Handle is a Handler.
-func (p *Program) Handle(ctx context.Context, e *client.Entry) error {
+func (p *Program) Handle(ctx context.Context, a *Attempt) error {
+	e := &a.Entry
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(p.Timeout, math.MaxInt64))
 	defer cancel()
 	stderr := &errorTail{to: p.Stderr}
@@ -59,21 +63,33 @@ func (p *Program) Handle(ctx context.Context, e *client.Entry) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(e.AppendJSON(nil)), p.Stdout, stderr
 	// Not MILLRACE_: the program may run millrace, which rejects unknown variables with that prefix.
 	cmd.Env = append(os.Environ(), "JOB_ID="+e.ID.String(), fmt.Sprint("JOB_ATTEMPT=", e.Attempt), "JOB_STREAM="+p.Stream, "JOB_GROUP="+p.Group)
+	var output resultBuffer
+	if p.Result {
+		cmd.Stdout = &output
+	}
+	if p.Progress {
+		stop, err := followProgress(cmd, a.Progress)
+		if err != nil {
+			return fmt.Errorf("open the pipe for --progress: %w", err)
+		}
+		defer stop()
+	}
 	stopped, err := child.Run(cmd)
 	text := strings.TrimSpace(strings.ToValidUTF8(string(stderr.end), ""))
 	switch state := cmd.ProcessState; {
 	case (stopped || state == nil) && errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return &Failure{Text: strings.TrimSpace(fmt.Sprintf("%s\ntimed out after %v", text, p.Timeout))}
+		return &Failure{Text: errtext.Prefixed(fmt.Sprint("timed out after ", p.Timeout), text)}
 	case stopped:
 		return ctx.Err()
 	case state == nil:
 		return fmt.Errorf("start the program of --exec: %w; check its #! line, and that its lines do not end in CRLF", err)
 	case state.Success():
+		a.Result = output.result()
 		return nil
 	case client.CheckPipe(p.Stdout) != nil: // the job is not at fault
 		return client.CheckPipe(p.Stdout)
 	default:
-		return &Failure{Text: cmp.Or(text, state.String()), Fatal: state.ExitCode() == ExitFatal, Interrupted: child.WasInterrupted(state)}
+		return &Failure{Text: cmp.Or(errtext.OfProgram(text), state.String()), Fatal: state.ExitCode() == ExitFatal, Interrupted: child.WasInterrupted(state)}
 	}
 }
 

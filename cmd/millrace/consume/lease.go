@@ -24,6 +24,7 @@ type rules struct {
 	ackWait     time.Duration // 0 for a plain group
 	sequential  bool          // all jobs are in one order
 	maxAttempts int           // 0 for no limit
+	hasHistory  bool
 }
 
 func (w *worker) loadRules(ctx context.Context) error {
@@ -40,6 +41,7 @@ func (w *worker) loadRules(ctx context.Context) error {
 	r.ackWait, _ = time.ParseDuration(values["ACKWAIT"] + "ms")
 	r.maxAttempts, _ = strconv.Atoi(values["DEADLETTER"])
 	r.sequential = values["EXCLUSIVE"] != "" && values["ORDERBY"] == ""
+	r.hasHistory = values["HISTORY"] != ""
 	w.rules.Store(r)
 	return nil
 }
@@ -84,7 +86,7 @@ func (w *worker) hold(entries []client.Entry, cancel context.CancelCauseFunc) (j
 		if earlier := w.held[e.ID]; earlier != nil {
 			earlier.cancel(errLost)
 		}
-		w.held[e.ID] = &job{e, cancel}
+		w.held[e.ID] = &job{Attempt{Entry: e}, cancel}
 		jobs = append(jobs, w.held[e.ID])
 	}
 	return jobs

@@ -2,6 +2,7 @@ package consume
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +25,9 @@ func (w *worker) isSuspect(ctx context.Context, entries []client.Entry) bool {
 	if w.Concurrency == 1 || limit < 2 || len(entries) == 0 || entries[0].Attempt < limit {
 		return false
 	}
+	if w.failed.precedes(&entries[0]) {
+		return false
+	}
 	if time.Now().Before(w.askAgainAt) {
 		return true
 	}
@@ -32,6 +36,31 @@ func (w *worker) isSuspect(ctx context.Context, entries []client.Entry) bool {
 		w.askAgainAt = time.Now().Add(askAgainAfter)
 	}
 	return !j.FailureReported()
+}
+
+// ownFailures has the latest attempt of each job that this worker has failed, and that therefore did not crash.
+type ownFailures struct {
+	mu       sync.Mutex
+	attempts map[streams.ID]int
+}
+
+func (f *ownFailures) add(e *client.Entry) {
+	const remembered = 10_000
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.attempts == nil || len(f.attempts) >= remembered {
+		f.attempts = map[streams.ID]int{}
+	}
+	f.attempts[e.ID] = e.Attempt
+}
+
+// precedes reports whether this worker has failed the attempt before e, and then forgets that.
+func (f *ownFailures) precedes(e *client.Entry) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	failed := f.attempts[e.ID]
+	delete(f.attempts, e.ID)
+	return failed == e.Attempt-1
 }
 
 // holdDuring keeps jobs by heartbeats while wait runs, and reports whether the worker still owns them.

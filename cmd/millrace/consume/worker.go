@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/child"
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errtext"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -31,7 +31,14 @@ const signalSpread = time.Second
 const errorRestarted = "abandoned: the worker was restarted"
 
 // Handler processes a job. A *Failure concerns the job; any other error stops the worker.
-type Handler func(context.Context, *client.Entry) error
+type Handler func(context.Context, *Attempt) error
+
+// Attempt is one delivery of a job.
+type Attempt struct {
+	client.Entry
+	Progress func(text []byte) // stores the progress; not to be called after the Handler has returned
+	Result   []byte            // the Handler may set it
+}
 
 // Failure is a failed attempt.
 type Failure struct {
@@ -48,7 +55,8 @@ type Options struct {
 	Stream, Group string
 	Consumer      string // empty for a temporary one
 	Handle        Handler
-	Batch         int // jobs per read; above 1, Handle must return no Failure
+	StoresResults bool // Handle sets results
+	Batch         int  // jobs per read; above 1, Handle must return no Failure
 	Concurrency   int
 	Count         int             // stop after this many deliveries; 0 for no limit
 	Idle          time.Duration   // stop after this long without a job; 0 for no limit
@@ -75,6 +83,8 @@ type worker struct {
 	running                    context.Context           // ends when a shutdown begins
 	readBegan                  atomic.Pointer[time.Time] // nil unless a read of a work queue is in flight
 	askAgainAt                 time.Time                 // see isSuspect
+	warnOfProgress             sync.Once
+	failed                     ownFailures
 
 	mu       sync.Mutex // guards the fields below
 	held     map[streams.ID]*job
@@ -83,7 +93,7 @@ type worker struct {
 
 // job is an entry that this worker owns.
 type job struct {
-	client.Entry
+	Attempt
 	cancel context.CancelCauseFunc // ends the handlers of its batch
 }
 
@@ -99,6 +109,9 @@ func Run(ctx context.Context, s *client.Session, o Options) error {
 	}
 	if err := w.loadRules(ctx); err != nil {
 		return err
+	}
+	if o.StoresResults && !w.rules.Load().hasHistory {
+		w.notify("Warning: the group keeps no results; pass --history.")
 	}
 	const reportWithin = child.Grace + 5*time.Second
 	handling, stopHandling := outlive(ctx, o.Drain)
@@ -151,16 +164,21 @@ func outlive(parent context.Context, by time.Duration) (context.Context, context
 // process handles jobs in order while batch lasts, and reports their results while ctx lasts.
 func (w *worker) process(batch, ctx context.Context, jobs []*job) (err error) {
 	defer w.forget(jobs)
-	ack := []any{"XACK", w.Stream, w.Group}
+	var acks []any
 	rest := jobs
-	for len(rest) > 0 && batch.Err() == nil && err == nil {
-		err = w.Handle(batch, &rest[0].Entry)
-		if err == nil {
-			ack, rest = append(ack, rest[0].ID), rest[1:]
+	for len(rest) > 0 && batch.Err() == nil {
+		j := rest[0]
+		j.Progress = func(text []byte) { w.reportProgress(ctx, j, text) }
+		if err = w.Handle(batch, &j.Attempt); err != nil {
+			break
+		}
+		rest = rest[1:]
+		if j.Result == nil || !w.ackWithResult(ctx, j) {
+			acks = append(acks, j.ID)
 		}
 	}
-	if len(rest) < len(jobs) {
-		if err := w.results.Do(ctx, ack...).Err(); err != nil {
+	if acks != nil {
+		if err := w.results.Do(ctx, append([]any{"XACK", w.Stream, w.Group}, acks...)...).Err(); err != nil {
 			return fmt.Errorf("job %s is done but not acknowledged, and will run again: %w", jobs[0].ID, err)
 		}
 	}
@@ -173,10 +191,11 @@ func (w *worker) process(batch, ctx context.Context, jobs []*job) (err error) {
 		w.notify("Job %s was stopped: its program has received the signal too.", rest[0].ID)
 		failure, err = nil, nil
 	case failure != nil && failure.Fatal:
-		w.notify("Job %s failed permanently: %q", rest[0].ID, lastLine(failure.Text))
+		w.notify("Job %s failed permanently: %q", rest[0].ID, errtext.Message(failure.Text))
 		err = nil
 	case failure != nil:
-		w.notify("Job %s failed in attempt %d: %q", rest[0].ID, rest[0].Attempt, lastLine(failure.Text))
+		w.notify("Job %s failed in attempt %d: %q", rest[0].ID, rest[0].Entry.Attempt, errtext.Message(failure.Text))
+		w.failed.add(&rest[0].Entry)
 		err = nil
 	}
 	for _, j := range rest {
@@ -199,8 +218,6 @@ func (w *worker) stopReason(batch context.Context) string {
 	}
 	return "--drain has expired"
 }
-
-func lastLine(text string) string { return text[strings.LastIndexByte(text, '\n')+1:] }
 
 func (w *worker) notify(format string, args ...any) {
 	w.reads.Server.Notify(fmt.Sprintf(format, args...))

@@ -15,6 +15,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/xq"
 )
 
@@ -65,7 +66,8 @@ type consumeCall struct {
 	held   *heldEntries
 	unsent []string // entries that were read after the call had ended
 
-	sendMu sync.Mutex // serializes responses
+	turn   syncx.Mutex // held during a read, and by failAndRelease
+	sendMu sync.Mutex  // serializes responses
 }
 
 func (g *groups) Consume(stream grpc.BidiStreamingServer[millracev1.ConsumeRequest, millracev1.ConsumeResponse]) error {
@@ -89,7 +91,7 @@ func (g *groups) Consume(stream grpc.BidiStreamingServer[millracev1.ConsumeReque
 		return err
 	}
 	defer reader.close()
-	c := &consumeCall{groupReader: reader, stream: stream, limit: limit, held: newHeldEntries()}
+	c := &consumeCall{groupReader: reader, stream: stream, limit: limit, held: newHeldEntries(), turn: syncx.NewMutex()}
 	err = c.run(first)
 	var failure xq.Failure
 	if first.FailOnDisconnect && err != nil && endedByClient(stream.Context()) {
@@ -145,7 +147,11 @@ func (c *consumeCall) deliver(ctx context.Context) error {
 				return ctx.Err()
 			}
 		}
+		if err := c.turn.LockContext(ctx); err != nil {
+			return err
+		}
 		deliveries, err := c.read(ctx, capacity, maxWait)
+		c.turn.Unlock()
 		if err != nil {
 			return err
 		}
@@ -201,11 +207,7 @@ func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRe
 		c.held.forget(r.Acknowledge, latest)
 	}
 	if len(r.Fail)+len(r.Release) > 0 {
-		// Failures come first, or an ordered queue could redeliver the released jobs before the failed one.
-		if err := c.release(ctx, r.Fail, xq.Failure{Failed: true}); err != nil {
-			return err
-		}
-		if err := c.release(ctx, r.Release, xq.Failure{}); err != nil {
+		if err := c.failAndRelease(ctx, r.Fail, r.Release); err != nil {
 			return err
 		}
 		c.held.forget(slices.Concat(r.Fail, r.Release), latest)
@@ -226,6 +228,26 @@ func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRe
 	return c.send(response)
 }
 
+// failAndRelease sends the failures first, or an ordered queue could redeliver the released jobs before
+// the failed one. A failure there also releases the later jobs. A read in between could deliver them
+// again, and the second command would then release jobs that the client is about to receive.
+func (c *consumeCall) failAndRelease(ctx context.Context, fail, release []string) error {
+	if len(fail) > 0 && len(release) > 0 {
+		locked := make(chan struct{})
+		go c.unblock(ctx, locked)
+		err := c.turn.LockContext(ctx)
+		close(locked)
+		if err != nil {
+			return err
+		}
+		defer c.turn.Unlock()
+	}
+	if err := c.release(ctx, fail, xq.Failure{Failed: true}); err != nil {
+		return err
+	}
+	return c.release(ctx, release, xq.Failure{})
+}
+
 // acknowledge drops the results if the node has no space for them. An error would end the call, and
 // finished jobs would run again.
 func (c *consumeCall) acknowledge(ctx context.Context, r *millracev1.ConsumeRequest) (dropped bool, err error) {
@@ -234,6 +256,9 @@ func (c *consumeCall) acknowledge(ctx context.Context, r *millracev1.ConsumeRequ
 	_, err = service.Acknowledge(ctx, request)
 	if len(r.Results) == 0 || !errcode.Is(err, errcode.OOM, errcode.Misconf) {
 		return false, err
+	}
+	if _, err := c.xq(ctx).AckAsDropped(xq.Jobs{Stream: c.key, Group: c.group, IDs: r.Acknowledge}); err == nil {
+		return true, nil
 	}
 	request.Results = nil
 	_, err = service.Acknowledge(ctx, request)

@@ -3,9 +3,11 @@ package api
 import (
 	"context"
 	"slices"
+	"strings"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/server/web/readtoken"
 )
 
 // jobs implements the Jobs service. Follow is in jobs_follow.go.
@@ -15,8 +17,19 @@ type jobs struct {
 }
 
 func (j *jobs) Get(ctx context.Context, r *millracev1.JobRequest) (*millracev1.Job, error) {
-	job, err := j.xq(ctx).Job(r.Stream, r.Group, r.Id)
+	job, err := j.find(ctx, r)
 	return visibleJob(ctx, job), err
+}
+
+// find looks up a job by its ID or name. A token for an ID does not permit a schedule that has the same text as its name.
+func (j *jobs) find(ctx context.Context, r *millracev1.JobRequest) (xqreply.Job, error) {
+	if grantOf(ctx) != nil && readtoken.IsID(r.Id) {
+		return j.xq(ctx).Job(r.Stream, r.Group, r.Id)
+	}
+	if grantOf(ctx) != nil {
+		return j.xq(ctx).NamedJob(r.Stream, r.Group, r.Id)
+	}
+	return j.xq(ctx).FindJob(r.Stream, r.Group, r.Id)
 }
 
 func (j *jobs) GetByName(ctx context.Context, r *millracev1.NamedJobRequest) (*millracev1.Job, error) {
@@ -25,21 +38,43 @@ func (j *jobs) GetByName(ctx context.Context, r *millracev1.NamedJobRequest) (*m
 }
 
 func (j *jobs) Cancel(ctx context.Context, r *millracev1.CancelJobRequest) (*millracev1.CancelJobResponse, error) {
-	aborted, err := j.xq(ctx).Abort(r.Stream, r.Id)
-	if err != nil || slices.Contains(aborted, true) {
-		return &millracev1.CancelJobResponse{Cancelled: err == nil}, err
+	cancelled, err := j.xq(ctx).CancelJob(r.Stream, r.Id)
+	return &millracev1.CancelJobResponse{Cancelled: cancelled}, err
+}
+
+func (j *jobs) List(ctx context.Context, r *millracev1.ListJobsRequest) (*millracev1.ListJobsResponse, error) {
+	count, err := countOr(r.Count, defaultCount)
+	if err != nil {
+		return nil, err
 	}
-	others, err := j.xq(ctx).AbortRedriven(r.Stream, r.Id)
-	return &millracev1.CancelJobResponse{Cancelled: len(others) == 0}, err
+	if states := xqreply.ListedStates(); !slices.Contains(states, strings.ToLower(r.State)) {
+		return nil, invalid("state must be one of " + strings.Join(states, ", "))
+	}
+	page, next, err := j.xq(ctx).Jobs(r.Stream, r.Group, r.State, r.Cursor, count)
+	response := &millracev1.ListJobsResponse{NextCursor: next}
+	for _, job := range page {
+		response.Jobs = append(response.Jobs, visibleJob(ctx, job))
+	}
+	return response, err
+}
+
+func (j *jobs) Count(ctx context.Context, r *millracev1.CountJobsRequest) (*millracev1.JobCounts, error) {
+	n, err := j.xq(ctx).JobCounts(r.Stream, r.Group)
+	return &millracev1.JobCounts{
+		Scheduled: n[xqreply.JobScheduled], Waiting: n[xqreply.JobWaiting], Running: n[xqreply.JobRunning], Retrying: n[xqreply.JobRetrying],
+		Parked: n[xqreply.JobParked], Done: n[xqreply.JobDone], Dead: n[xqreply.JobDead], Cancelled: n[xqreply.JobCancelled],
+	}, err
 }
 
 // visibleJob returns what the caller may see of a job. It omits the revision, against which the
 // holder of a token could test guesses of the error and the consumer.
 func visibleJob(ctx context.Context, job xqreply.Job) *millracev1.Job {
 	m := &millracev1.Job{Id: unlessZero(job.ID), State: job.State, Progress: optionalBytes(job.Progress), Result: optionalBytes(job.Result)}
+	m.ResultDropped = unlessZero(job.ResultDropped)
 	if grantOf(ctx) != nil {
 		return m
 	}
+	m.Name = unlessZero(textOf(job.Name))
 	m.Attempts = job.Attempts
 	m.Consumer = unlessZero(textOf(job.Consumer))
 	m.DueMs = unlessZero(job.Due)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -18,7 +19,7 @@ const (
 	// maxJobWatches limits the dedicated connections of Jobs.Follow, which count toward maxclients.
 	// Anyone may hold a token, and one gRPC connection carries up to maxStreams calls.
 	maxJobWatches = 256
-	// jobPollEvery is how often a call without such a connection reads its job.
+	// jobPollEvery is how often a call without such a connection, or for a scheduled job, reads its job.
 	jobPollEvery = time.Second
 )
 
@@ -27,6 +28,7 @@ func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServe
 	if ctx.Value(lastEventKey{}) == endEventID {
 		return nil
 	}
+	r = &millracev1.JobRequest{Stream: r.Stream, Group: r.Group, Id: r.Id}
 	watch := jobWatch{api: j.API, job: r}
 	defer watch.close()
 	var sent *millracev1.Job
@@ -35,13 +37,15 @@ func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServe
 		if err != nil {
 			return err
 		}
+		r.Id = cmp.Or(job.ID, r.Id) // the name of a recurring schedule would move on to its next job
+		scheduled := job.State == xqreply.JobScheduled
 		if visible := visibleJob(ctx, job); !proto.Equal(visible, sent) {
-			if err := stream.Send(visible); err != nil || !job.Active() {
+			if err := stream.Send(visible); err != nil || !job.Active() && !scheduled {
 				return err
 			}
 			sent = visible
 		}
-		if !watch.await(ctx, job.Revision) {
+		if scheduled || !watch.await(ctx, job.Revision) {
 			syncx.Sleep(ctx, jobPollEvery)
 		}
 		if ctx.Err() != nil {
@@ -53,7 +57,7 @@ func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServe
 // readJob retries while reads are unavailable.
 func (j *jobs) readJob(ctx context.Context, r *millracev1.JobRequest) (xqreply.Job, error) {
 	for {
-		job, err := j.xq(ctx).Job(r.Stream, r.Group, r.Id)
+		job, err := j.find(ctx, r)
 		if err == nil {
 			return job, nil
 		}

@@ -46,6 +46,8 @@ var Routes = []Route{
 	{"POST /v1/streams/{stream}/groups/{group}/settings", "Groups", "UpdateSettings", "*"},
 	{"POST /v1/streams/{stream}/groups/{group}/redrive", "Groups", "Redrive", "*"},
 
+	{"GET /v1/streams/{stream}/groups/{group}/jobs", "Jobs", "List", ""},
+	{"GET /v1/streams/{stream}/groups/{group}/job-counts", "Jobs", "Count", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}", "Jobs", "Get", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}/follow", "Jobs", "Follow", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/named-jobs/{name}", "Jobs", "GetByName", ""},

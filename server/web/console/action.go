@@ -61,7 +61,8 @@ var actions = map[string]action{
 	"/group/pending": withSubject(handleChosen),
 	"/group/policy":  withSubject(setPolicy),
 
-	"/job/cancel": withSubject(cancelJob),
+	"/job/cancel": withSubject(cancelJobs),
+	"/job/retry":  withSubject(retryJobs),
 
 	"/clients/end":      killClient,
 	"/channels/publish": publish,

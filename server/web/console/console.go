@@ -91,6 +91,7 @@ type request struct {
 	search   *search          // the search in a stream's entries, which continues across live updates
 	lags     []lag            // a group's lag at each live update, newest last
 	opened   *opened          // the displayed entry, kept across live updates; nil if the stream did not have it
+	jobState string           // the state whose jobs are listed, kept across live updates
 	days     dayCache         // history of the last day, cached across live updates
 	newest   *overview.Report // the overview report that was loaded last; nil if the page did not need one
 	progress io.Writer        // receives an action's progress; nil if there is no reader

@@ -22,7 +22,7 @@ type deadLetter struct {
 // cause is the reason why a group dead-lettered entries. The table of causes and all actions on its rows compare this same value.
 type cause struct {
 	subject
-	Error  display.Text // the error that the consumer reported, after mask
+	Error  display.Text // the message of the error that the consumer reported, after mask
 	Reason display.Text // "deliveries" or "fatal"; set only if there is no Error
 }
 
@@ -43,7 +43,7 @@ func parseDeadLetter(database int, raw any) (l deadLetter, ok bool) {
 		}
 		values[i] = textOf(texts[own+2*i+1])
 	}
-	l = deadLetter{id, string(values[2]), values[7], cause{subject: subject{database, values[0], values[1]}, Error: mask(values[7])}}
+	l = deadLetter{id, string(values[2]), values[7], cause{subject: subject{database, values[0], values[1]}, Error: mask(messageOf(values[7]))}}
 	if l.Error == "" {
 		l.Reason = values[6]
 	}
@@ -63,7 +63,15 @@ func (c cause) Says() string {
 
 // Says describes why this entry was dead-lettered, without masking.
 func (l deadLetter) Says() string {
-	return cmp.Or(abridge(l.Reported, maxCause).String(), l.cause.Says())
+	return cmp.Or(abridge(messageOf(l.Reported), maxCause).String(), l.cause.Says())
+}
+
+// Trace returns the whole error as a block, or "" if Says shows all of it.
+func (l deadLetter) Trace() string {
+	if l.Reported == abridge(messageOf(l.Reported), maxCause) {
+		return ""
+	}
+	return blockOf(abridge(l.Reported, 8*maxMasked))
 }
 
 // Packed encodes the cause as a single form value.

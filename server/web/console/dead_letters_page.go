@@ -2,9 +2,11 @@ package console
 
 import (
 	"cmp"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -190,7 +192,11 @@ func deadLetterRowOf(in subject, raw any, now time.Time) (s deadLetterRow, ok bo
 	own := len(e.Fields) - len(deadLetterFields)
 	end := e.Fields[own:]
 	e.Fields = e.Fields[:own]
-	return deadLetterRow{l, in, e, end[3].Value, end[4].Value, timeOf(string(end[5].Value), now), cmp.Or(timeOf(l.ID, now), l.ID)}, true
+	times := end[4].Value
+	if times == display.Text(strconv.FormatInt(math.MaxInt64, 10)) { // the job was parked below feature level 7
+		times = notKnown
+	}
+	return deadLetterRow{l, in, e, end[3].Value, times, timeOf(string(end[5].Value), now), cmp.Or(timeOf(l.ID, now), l.ID)}, true
 }
 
 // Key identifies the dead letter in a URL or a form.

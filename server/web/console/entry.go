@@ -23,6 +23,7 @@ type field struct {
 	Found       bool // the field matches the search
 	// Indented and Compact are the value as formatted JSON, or "" if it is not JSON. Only Brief and Whole set them.
 	Indented, Compact string
+	Block             string // the value in lines, if it is a trace. Whole sets it
 }
 
 // entriesOf parses an XRANGE reply.
@@ -90,6 +91,9 @@ func (e entry) Brief() []field {
 		if len(brief) == fields && !f.Found {
 			continue
 		}
+		if f.Name == errorField && !f.Found {
+			f.Value = messageOf(f.Value)
+		}
 		if len(brief) < fields && isJSON(f.Value) {
 			f.Indented, f.Compact = formatJSON(f.Value, "  ", indented), formatJSON(f.Value, "", bytes)
 		}
@@ -116,6 +120,9 @@ func (e entry) Whole() []field {
 		}
 		if len(f.Value) > bytes {
 			whole[i].Value = abridge(f.Value, bytes) + display.Text(total)
+		}
+		if f.Name == errorField && strings.Contains(string(f.Value), "\n") {
+			whole[i].Block = blockOf(whole[i].Value)
 		}
 	}
 	return whole

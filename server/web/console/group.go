@@ -17,20 +17,22 @@ type groupPage struct {
 	pageURL
 	subject
 	*overview.Group
-	Warning string // why the group is lagging or timing out; "" if it is not
-	Status  groupStatus
-	Pace    string              // describes whether the group is catching up
-	Holds   int                 // entries pending for consumers that have stopped reading
-	Members []overview.Consumer // consumers that have stopped reading first, then by number of pending entries
-	Awake   []display.Text      // consumers that entries can be assigned to, most recently seen first
-	Shown   []pending
-	Failed  bool   // an entry in Shown has an error
-	After   string // ID after which the next page of pending entries starts; "" on the last page
-	Of      display.Text
-	ByCount bool
-	Zone    string
-	Move    *move
-	Day     []trend // metrics of the last day; empty if unknown
+	Warning      string // why the group is lagging or timing out; "" if it is not
+	Status       groupStatus
+	Pace         string              // describes whether the group is catching up
+	Holds        int                 // entries pending for consumers that have stopped reading
+	Members      []overview.Consumer // consumers that have stopped reading first, then by number of pending entries
+	Awake        []display.Text      // consumers that entries can be assigned to, most recently seen first
+	Jobs         *jobList            // nil unless the page is that of a work queue
+	ListsPending bool                // a work queue lists its pending entries only on request
+	Shown        []pending
+	Failed       bool   // an entry in Shown has an error
+	After        string // ID after which the next page of pending entries starts; "" on the last page
+	Of           display.Text
+	ByCount      bool
+	Zone         string
+	Move         *move
+	Day          []trend // metrics of the last day; empty if unknown
 }
 
 // maxMembers is the maximum number of consumers on the page.
@@ -58,21 +60,46 @@ func loadGroup(r *request) (string, any, error) {
 	page.Pace = r.lagTrend(g.Lag)
 	page.Day = r.groupDay(p, g)
 	page.list(g.Consumers)
-	if page.Shown, err = r.pendingShown(p, q.Get("after"), page.Of, page.ByCount); err != nil {
-		return "", nil, err
-	}
 	if g.IsQueue() {
-		if page.Failed, err = r.readJobs(p, page.Shown); err != nil {
+		if page.Jobs, err = r.jobList(p, g); err != nil {
 			return "", nil, err
 		}
 	}
-	if len(page.Shown) == maxShownPending && !page.ByCount {
-		page.After = page.Shown[maxShownPending-1].ID
+	page.ListsPending = page.Jobs == nil || slices.ContainsFunc([]string{"pending", "of", "by", "after"}, q.Has)
+	if page.ListsPending {
+		if err := page.listPending(r, q.Get("after")); err != nil {
+			return "", nil, err
+		}
 	}
 	if at := q.Get("at"); at != "" {
 		page.Move, err = r.countMove(p, at)
 	}
 	return p.Stream.String() + " / " + g.Name.String(), page, err
+}
+
+func (page *groupPage) listPending(r *request, after string) (err error) {
+	page.Shown, err = r.pendingShown(page.subject, after, page.Of, page.ByCount)
+	if err == nil && page.IsQueue() {
+		page.Failed, err = r.readJobs(page.subject, page.Shown)
+	}
+	if len(page.Shown) == maxShownPending && !page.ByCount {
+		page.After = page.Shown[maxShownPending-1].ID
+	}
+	return err
+}
+
+// PendingURL is like With, for a link within the list of pending entries.
+func (page *groupPage) PendingURL(pairs ...any) string {
+	if page.Jobs != nil {
+		pairs = append(pairs, "pending", 1)
+	}
+	return page.With(pairs...) + "#pending"
+}
+
+// OtherWork returns the counts that the tabs of a work queue lack.
+func (page *groupPage) OtherWork() []stat {
+	inTabs := []string{"In flight", "Delayed", "Parked", "Released", "Dead-lettered"}
+	return slices.DeleteFunc(page.Policy().Work(), func(s stat) bool { return slices.Contains(inTabs, s.Name) })
 }
 
 // groupDay returns a group's metrics for the last day.

@@ -39,6 +39,7 @@ const (
 	groupUnread
 	groupPaused
 	groupRedelivers
+	groupParked
 	groupLags
 )
 
@@ -48,6 +49,8 @@ func statusOf(g *overview.Group) groupStatus {
 		return groupPaused
 	case g.Late:
 		return groupLags
+	case g.Parked > 0:
+		return groupParked
 	case g.Repeated != "" || g.TimesOut:
 		return groupRedelivers
 	case g.InAll == 0:
@@ -57,11 +60,13 @@ func statusOf(g *overview.Group) groupStatus {
 }
 
 func (s groupStatus) String() string {
-	return [...]string{"OK", "No consumers", "Paused", "Redelivering", "Lagging"}[s]
+	return [...]string{"OK", "No consumers", "Paused", "Redelivering", "Parked jobs", "Lagging"}[s]
 }
 
 // Class returns the CSS class that colors the status.
-func (s groupStatus) Class() string { return [...]string{"", "soft", "wait", "wait", "harm"}[s] }
+func (s groupStatus) Class() string {
+	return [...]string{"", "soft", "wait", "wait", "harm", "harm"}[s]
+}
 
 // groupOrders holds the sort order of each column. streams is the order of MILLRACE STREAMS that returns the streams of the top
 // groups first, which matters if there are more than maxScannedStreams.

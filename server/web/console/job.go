@@ -1,7 +1,9 @@
 package console
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -15,6 +17,7 @@ type job struct{ xqreply.Job }
 
 // jobStatuses has the label, the CSS class and the explanation of each state.
 var jobStatuses = map[string]jobStatus{
+	xqreply.JobScheduled: {"Scheduled", "", "it is added to the stream when it is due"},
 	xqreply.JobWaiting:   {"Waiting", "", "queued for delivery"},
 	xqreply.JobRunning:   {"Running", "", "a consumer has it"},
 	xqreply.JobRetrying:  {"Retrying", "wait", "an attempt failed or timed out"},
@@ -31,17 +34,49 @@ type jobStatus struct{ Label, Class, Meaning string }
 func (j job) Status() jobStatus { return jobStatuses[j.State] }
 
 // Unfinished reports whether the job can be cancelled.
-func (j job) Unfinished() bool { return j.Active() || j.State == xqreply.JobParked }
+func (j job) Unfinished() bool {
+	return j.Active() || j.State == xqreply.JobParked || j.State == xqreply.JobScheduled
+}
 
-// BriefError returns the error, truncated for a row in a list.
-func (j job) BriefError() display.Text { return abridge(display.Text(j.Error), 160) }
+// Ref returns the ID of the job, or the name of its schedule until it has one.
+func (j job) Ref() display.Text { return display.Text(cmp.Or(j.ID, j.Name)) }
 
-// job loads a job. If the queue has no record and the deadline has not passed, it also searches
-// the newest dead letters.
+// BriefError returns the error's message, truncated for a row in a list.
+func (j job) BriefError() display.Text { return abridge(messageOf(display.Text(j.Error)), 160) }
+
+// Trace returns the whole error as a block, or "" if BriefError shows all of it.
+func (j job) Trace() string {
+	if display.Text(j.Error) == j.BriefError() {
+		return ""
+	}
+	return blockOf(display.Text(j.Error))
+}
+
+// BriefConsumer returns the consumer's name, shortened for a row in a list.
+func (j job) BriefConsumer() string { return display.Text(j.Consumer).Short() }
+
+// BriefProgress returns the progress, truncated for a row in a list.
+func (j job) BriefProgress() display.Text { return abridgeOptional(j.Progress) }
+
+// BriefResult returns the result, truncated for a row in a list.
+func (j job) BriefResult() display.Text { return abridgeOptional(j.Result) }
+
+func abridgeOptional(text *string) display.Text {
+	if text == nil {
+		return ""
+	}
+	return abridge(display.Text(strings.Join(strings.Fields(*text), " ")), 80)
+}
+
+// job loads a job by its ID or name. If the queue has no record and the deadline has not passed, it
+// also searches the newest dead letters.
 func (r *request) job(p subject, g *overview.Group, id string, deadline time.Time) (job, error) {
-	j, err := r.xq().Job(string(p.Stream), string(p.Group), id)
+	j, err := r.xq().FindJob(string(p.Stream), string(p.Group), id)
+	if j.ID == "" {
+		j.Name = id
+	}
 	dead := policyOf(g.Settings).DeadLetters()
-	if err != nil || j.State != xqreply.JobUnknown || dead == "" || time.Now().After(deadline) {
+	if err != nil || j.State != xqreply.JobUnknown || j.ID == "" || dead == "" || time.Now().After(deadline) {
 		return job{j}, err
 	}
 	// If the search fails, for example without permission, the job remains unknown.

@@ -1,13 +1,13 @@
 package console
 
 import (
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
 // jobPage shows one job of a work queue, even after its entry is gone.
@@ -15,10 +15,12 @@ type jobPage struct {
 	subject
 	job
 	Facts      []stat
-	Reports    []field // the error, the progress and the result
-	Fields     []field // empty if the stream does not have the entry
+	Reports    []field // the consumer, the progress and the result
+	Fields     []field // empty if the job has no entry, dead letter or schedule
 	DeadLetter string  // the URL of the dead letter, if known
-	HasHistory bool
+
+	HasEntry, HasHistory bool
+	MayRetry, MayCancel  bool
 }
 
 func loadJob(r *request) (string, any, error) {
@@ -26,28 +28,30 @@ func loadJob(r *request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	id := strings.TrimSpace(r.URL.Query().Get("id"))
-	if !idPattern.MatchString(id) {
-		return "", nil, errEntryID
+	ref := r.URL.Query().Get("id")
+	if id := strings.TrimSpace(ref); idPattern.MatchString(id) {
+		ref = id
 	}
 	g, err := r.group(p)
 	if err != nil {
 		return "", nil, err
 	}
-	j, err := r.job(p, g, id, time.Now().Add(searchTimeout))
+	j, err := r.job(p, g, ref, time.Now().Add(searchTimeout))
 	if err != nil {
 		return "", nil, err
 	}
 	settings := policyOf(g.Settings)
 	page := &jobPage{subject: p, job: j, Facts: j.facts(r.now()), Reports: j.reports(), HasHistory: settings.has("HISTORY")}
+	page.MayRetry, page.MayCancel = r.mayRetry(p, j, settings.DeadLetters()), r.mayCancel(p, j)
 	if j.DeadID != "" && settings.DeadLetters() != "" {
 		page.DeadLetter = subjectOf(p.Database, settings.DeadLetters(), "").Entry(j.DeadID)
 	}
-	e, err := r.entry(p, id)
-	if e != nil {
-		page.Fields = e.Whole()
+	row := []jobRow{{job: j}}
+	if j.ID != "" || j.State == xqreply.JobScheduled {
+		err = r.readFields(p, settings.DeadLetters(), row)
 	}
-	return "Job " + id + " of " + p.Stream.Short(), page, err
+	page.Fields, page.HasEntry = row[0].Entry.Whole(), j.ID != "" && row[0].Entry.ID == j.ID
+	return "Job " + j.Ref().Short() + " of " + p.Stream.Short(), page, err
 }
 
 // facts returns those of the job's numbers and times that apply.
@@ -58,7 +62,9 @@ func (j job) facts(now time.Time) []stat {
 		{"Next attempt", timeOf(strconv.FormatInt(j.Due, 10), now)},
 		{"Finished", timeOf(strconv.FormatInt(j.Finished, 10), now)},
 	}
-	if j.Attempts != nil {
+	if j.State == xqreply.JobScheduled {
+		all[2].Name = "Due"
+	} else if j.Attempts != nil {
 		all[0].Value = display.Number(*j.Attempts)
 	}
 	return slices.DeleteFunc(all, func(s stat) bool { return s.Value == "" })
@@ -73,27 +79,13 @@ func (j job) reports() []field {
 		}
 	}
 	add("Consumer", &j.Consumer, j.Consumer != "")
-	add("Last error", &j.Error, j.Error != "")
 	add("Progress", j.Progress, j.Progress != nil)
 	add("Result", j.Result, j.Result != nil)
-	return e.Whole()
-}
-
-func cancelJob(r *request, p subject) (string, error) {
-	id := r.PostFormValue("id")
-	if !idPattern.MatchString(id) {
-		return "", errEntryID
+	all := e.Whole()
+	for i, f := range all {
+		if f.Indented == "" && strings.Contains(string(f.Value), "\n") {
+			all[i].Block = blockOf(f.Value)
+		}
 	}
-	q := &question{
-		"Cancel job " + id + " of " + p.Stream.String() + "?", "Cancel job",
-		"This deletes the entry for all consumer groups, and cannot be undone. A worker that has the job is notified at its next heartbeat.",
-	}
-	if err := q.ask(r); err != nil {
-		return "", err
-	}
-	aborted, err := r.xq().Abort(string(p.Stream), id)
-	if err == nil && !slices.Contains(aborted, true) {
-		return "", errors.New("job " + id + " has already finished, or does not exist")
-	}
-	return "Cancelled job " + id + ".", err
+	return all
 }

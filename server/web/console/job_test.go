@@ -3,8 +3,10 @@
 package console_test
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -41,7 +43,7 @@ func TestConsoleShowsAndCancelsJobs(t *testing.T) {
 		jobPath + "3-0":          {">Retrying<", `<hr>failed\xff`, "Next attempt"},
 		jobPath + "4-0":          {">Running<", "<hr>half", "Cancel job"},
 		jobPath + "5-0":          {">Unknown<"},
-		jobPath + "x":            {"Invalid entry ID"},
+		jobPath + "x":            {">Unknown<"},
 		"/entry?key=s&id=1-0":    {">Dead-lettered<", "<hr>fatal"},
 		"/entry?key=s&id=2-0":    {">Done<"},
 		"/entry?key=none&id=2-0": {"Not found"},
@@ -59,7 +61,83 @@ func TestConsoleShowsAndCancelsJobs(t *testing.T) {
 	r.Submits(cancel, "id=4-0&yes=1", "Cancelled job 4-0.")
 	r.Shows(jobPath+"4-0", ">Cancelled<")
 	r.Shows("/entry?key=s&id=4-0", ">Cancelled<")
-	r.Shows("/group?key=s&group=g", ">cancelled<")
+	r.Shows("/group?key=s&group=g&pending=1", ">cancelled<")
+}
+
+const queuePath = "/group?key=s&group=g"
+
+func TestQueuePageOpensWithItsJobs(t *testing.T) {
+	p, c, r := jobConsole(t, " HISTORY 600000")
+	c.Expect(t, "XQ.SCHEDULE s <hr>later IN 900000 * f <hr>later\nXADD s 5 f <hr>waits\nXDEL s 1")
+	for state, texts := range map[string][]string{
+		"":          {`aria-current="true">Retrying`, `<hr>failed\xff`, "Retry all", ">Scheduled <span class=\"\">1<", ">Parked <span class=\"soft\">0<"},
+		"scheduled": {"<bdi><hr>later</bdi></a>", "</i> <bdi><hr>later"},
+		"waiting":   {"<hr>waits"},
+		"running":   {"<hr>half", ">ann<"},
+		"done":      {"<hr>result"},
+		"dead":      {"<hr>fatal", "<bdi>v</bdi>", "Retry all"},
+		"cancelled": {"No cancelled jobs."},
+	} {
+		r.Shows(queuePath+"&state="+state, texts...)
+		r.Says(r.Source(queuePath+"&state="+state, nil), "<hr>", false)
+	}
+	page := r.Open(queuePath, nil)
+	if jobs, last := strings.Index(page, "3-0"), strings.LastIndex(page, "<button"); jobs > strings.Index(page, ">Pause<") || !strings.HasPrefix(page[last:], `<button class="danger">Delete group`) {
+		t.Errorf("the page does not begin with the jobs and end with Delete group:\n%s", page)
+	}
+	r.Says(p.Reader(t, "guest:x").Open(queuePath, nil), "Cancel <span", false)
+
+	r.Shows(jobPath+"%3Chr%3Elater", ">Scheduled<", "<bdi><hr>later</bdi></dd>", "Cancel job")
+	r.Submits("/job/cancel?key=s&group=g", "id=%253Chr%253Elater&id=5-0&id=2-0&yes=1", "job 2-0 has already finished, or does not exist. Before that: Cancelled 2 jobs.")
+}
+
+func TestQueuePageHasPages(t *testing.T) {
+	_, c, r := jobConsole(t, "")
+	servertest.AddEntries(t, c, "s", 10, 39)
+	next := submatches(r.Open(queuePath+"&state=waiting", nil), `href="([^"]*)">Next page`)
+	if len(next) != 1 {
+		t.Fatalf("links to the next page: %q", next)
+	}
+	page := r.Open(next[0], nil)
+	r.Says(page, ">35-1<", true)
+	r.Says(page, ">34-1<", false)
+	r.Shows(queuePath+"&state=dead", "keeps no history", "{s}.dead")
+}
+
+func TestConsoleRetriesJobs(t *testing.T) {
+	const retry = "/job/retry?key=s&group=g"
+	for _, history := range []string{"", " HISTORY 600000"} {
+		t.Run(history, func(t *testing.T) {
+			_, c, r := jobConsole(t, " BACKOFF 900000 900000"+history)
+			c.Expect(t, "XQ.ALTER s GROUP g UNSET DEADLETTER\nXQ.NACK s g ann FATAL IDS 1 4-0 ERROR boom")
+			r.Shows(queuePath, ">Parked jobs<", "1 parked", `aria-current="true">Parked`)
+			r.Shows(jobPath+"4-0", "Retry job")
+			r.Submits(retry, "all=parked", "Retried 1 job.")
+			c.Must(t, "XQ.ALTER s GROUP g DEADLETTER 5 {s}.dead")
+			r.Shows(jobPath+"1-0", "Retry job")
+			r.Submits(retry, "", "select at least one job")
+			r.Submits(retry, "id=1-0&id=2-0&id=3-0", "1 job is no longer parked or retrying, or had no dead letter to redrive. Before that: Retried 2 jobs.")
+			c.Expect(t, "XREADGROUP GROUP g bob STREAMS s > => 4-0.*3-0.*1-0")
+		})
+	}
+}
+
+func TestConsoleShowsMessagesInListsAndTracesOnPages(t *testing.T) {
+	_, c, r := jobConsole(t, " HISTORY 600000")
+	for id, file := range map[string]string{"5-0": "mail.js", "6-0": "sms.js"} {
+		c.Expect(t, "XADD s "+id+" f v\nXREADGROUP GROUP g ann STREAMS s >")
+		must.OK(t, c.Send([]string{"XQ.NACK", "s", "g", "ann", "FATAL", "IDS", "1", id, "ERROR", "no route\n    at send (<hr>" + file + ")\nCaused by: Error: reset"}))
+		c.ExpectNext(t, "2")
+	}
+	const trace = "<pre class=\"trace\">no route\n    at send (<hr>mail.js)\nCaused by: Error: reset</pre>"
+	letter := submatches(r.Open(jobPath+"5-0", nil), `href="([^"]*)">Show dead letter`)[0]
+	r.Shows(jobPath+"5-0", trace)
+	r.Shows(letter, trace)
+	r.Says(r.Source(letter, nil), "<hr>", false)
+	r.Shows("/letters", "<bdi>no route</bdi></b>", "Redrive 2<")
+	for _, list := range []string{"/letters", "/stream?key={s}.dead", queuePath + "&state=dead", "/entry?key=s&id=5-0"} {
+		r.Says(r.Open(list, nil), `\x0a`, false)
+	}
 }
 
 func TestConsoleNeverCallsADeadLetterDone(t *testing.T) {
@@ -73,7 +151,7 @@ func TestConsoleNeverCallsADeadLetterDone(t *testing.T) {
 	guest.Shows(entry, ">Unknown<")
 	c.Must(t, "ACL SETUSER guest -xq.job")
 	guest.Shows(entry, "Not pending", "or dead-lettered")
-	guest.Shows("/group?key=s&group=g", "/entry?db=0&key=s&id=3-0")
+	guest.Shows("/group?key=s&group=g&pending=1", "/entry?db=0&key=s&id=3-0")
 
 	c.Must(t, "DEL {s}.dead")
 	r.Shows(entry, ">Unknown<")

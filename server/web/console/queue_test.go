@@ -235,7 +235,7 @@ func TestBacklogAndParkedJobsAreReported(t *testing.T) {
 		"/v1/streams/jobs/groups/g": {`"backlog": 2`, `"lag_blocked": 1`, `"parked": 1`},
 		"/readyz?writes":            {"jobs / g has 1 parked job."},
 		"/metrics":                  {"backlog" + labels + "2", "lag_blocked" + labels + "1", "parked" + labels + "1"},
-		"/group?key=jobs&group=g":   {"<dt>Backlog", "Blocked by key", ">parked<"},
+		"/group?key=jobs&group=g":   {"<dt>Backlog", "Blocked by key", "1 parked"},
 		"/stream?key=jobs&id=1-0":   {"failed permanently"},
 		"/stream?key=jobs&id=3-0":   {"same ORDERBY value"},
 	} {

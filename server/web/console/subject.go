@@ -53,8 +53,8 @@ func (s subject) To(group display.Text) subject { return subject{s.Database, s.S
 // Entry returns the URL of an entry's page.
 func (s subject) Entry(id string) string { return s.To("").Link("/entry") + "&id=" + id }
 
-// JobLink returns the URL of the page of a job in this group.
-func (s subject) JobLink(id string) string { return s.Link("/job") + "&id=" + id }
+// JobLink returns the URL of the page of a job in this group, by its ID or the name of its schedule.
+func (s subject) JobLink(ref string) string { return s.Link("/job") + "&id=" + url.QueryEscape(ref) }
 
 // subjectOf returns the subject that identifies a stream, or one of its groups if group is not empty.
 func subjectOf(database int, stream, group display.Text) subject {

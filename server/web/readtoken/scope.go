@@ -19,12 +19,15 @@ type Scope struct {
 type Job struct {
 	Stream string `json:"stream"`
 	Group  string `json:"group"`
-	ID     string `json:"id"`
+	ID     string `json:"id"` // of the entry if IsID, and otherwise the name of a schedule
 }
 
 var fullID = regexp.MustCompile(`^\d+-\d+$`)
 
-func (j Job) incomplete() bool { return j.Stream == "" || j.Group == "" || !fullID.MatchString(j.ID) }
+// IsID reports whether Job.ID names an entry.
+func IsID(id string) bool { return fullID.MatchString(id) }
+
+func (j Job) incomplete() bool { return j.Stream == "" || j.Group == "" || j.ID == "" }
 
 // Permits reports whether the entries of a stream are in the scope.
 func (s *Scope) Permits(stream string) bool {
@@ -53,7 +56,7 @@ func (s *Scope) check() error {
 	case slices.Contains(s.Prefixes, ""):
 		return errors.New("the read token has an empty prefix, which would permit every stream: use a longer one")
 	case slices.ContainsFunc(s.Jobs, Job.incomplete):
-		return errors.New("the read token has an incomplete job: each needs a stream, a group, and an id such as 1797935215140-0")
+		return errors.New("the read token has an incomplete job: each needs a stream, a group, and an id, which is that of its entry or the name of its schedule")
 	}
 	return nil
 }

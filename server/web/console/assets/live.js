@@ -91,7 +91,7 @@ main?.addEventListener("input", (event) => {
 function countChosen() {
   for (const form of document.querySelectorAll("form[data-chosen]")) {
     const all = form.elements.all;
-    const many = all.checked ? all.value : form.querySelectorAll("input[name=id]:checked").length;
+    const many = all?.checked ? all.value : form.querySelectorAll("input[name=id]:checked").length;
     for (const word of form.querySelectorAll("[data-many]")) word.textContent = many || "selected";
   }
 }

@@ -1,0 +1,48 @@
+package errtext_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/errtext"
+)
+
+const python = "Traceback (most recent call last):\n  File \"w.py\", line 3, in <module>\n    main()\n    ~~~~^^\nKeyError: 'to'"
+
+func TestMessageOmitsTraceAndCauses(t *testing.T) {
+	for text, want := range map[string]string{
+		"":     "",
+		"boom": "boom",
+		"boom\n    at send (file:///w.mjs:3:9)\nCaused by: Error: root\n    at x (y)": "boom",
+		"boom\nCaused by: root": "boom",
+		"HTTP 502: <html>\r\n  <body>Bad gateway</body>\r\n</html>\n    at get (w.js:1:1)": "HTTP 502: <html> <body>Bad gateway</body> </html>",
+		"[\n  {\"path\": \"to\"}\n]": `[ {"path": "to"} ]`,
+		"ValueError: two\nlines\n  File \"w.py\", line 3, in f\nCaused by: OSError: x": "ValueError: two lines",
+		"panic: nil map\ngoroutine 7 [running]:\nmain.f()\n\t/w.go:3":                  "panic: nil map",
+		"java.io.IOException: reset\n\tat a.B.c(B.java:1)":                             "java.io.IOException: reset",
+		"starting\n" + python: "KeyError: 'to'",
+		"RuntimeError: child failed\n  File \"p.py\", line 1, in f\nCaused by: Error: " + python: "RuntimeError: child failed",
+		"\n    at only (frames)": "at only (frames)",
+	} {
+		if got := errtext.Message(text); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestErrorOfAProgramBeginsWithItsMessage(t *testing.T) {
+	for stderr, want := range map[string]string{
+		"boom":                    "boom",
+		"connecting\nerror: boom": "error: boom",
+		python:                    "KeyError: 'to'",
+		python[20:]:               "KeyError: 'to'",
+		"w.js:1\nthrow e\n^\n\nError: boom\n    at f (w.js:1:7)\n\nNode.js v22": "Error: boom",
+		"panic: nil map\n\ngoroutine 1 [running]:\nmain.f()":                    "panic: nil map",
+		"curl: 502 <html>\n</html>":                                             "curl: 502 <html> </html>",
+	} {
+		text := errtext.OfProgram(stderr)
+		if got := errtext.Message(text); got != want || !strings.HasSuffix(text, stderr) {
+			t.Errorf("%q: the error is %q with the message %q, want %q", stderr, text, got, want)
+		}
+	}
+}

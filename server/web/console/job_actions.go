@@ -1,0 +1,185 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// maxRetried is how many jobs one click retries.
+const maxRetried = 10_000
+
+var errNoJobSelected = errors.New("select at least one job")
+
+// mayRetry reports whether the user can retry jobs in the state of j.
+func (r *request) mayRetry(p subject, j job, deadLetters display.Text) bool {
+	switch j.State {
+	case xqreply.JobParked, xqreply.JobRetrying:
+		return r.may("XQ.RETRY", p.Stream, p.Group, "0-1")
+	case xqreply.JobDead:
+		return j.RedrivenAs == "" && r.may("XQ.REDRIVE", deadLettersOr(deadLetters, p), p.Stream, p.Group, "-", "+")
+	}
+	return false
+}
+
+// deadLettersOr returns a queue's dead-letter stream, or the usual one if its setting was removed.
+func deadLettersOr(configured display.Text, p subject) display.Text {
+	return cmp.Or(configured, display.Text(queueopts.DeadLetterName(string(p.Stream))))
+}
+
+// mayCancel reports whether the user can cancel jobs in the state of j.
+func (r *request) mayCancel(p subject, j job) bool {
+	if j.State == xqreply.JobScheduled {
+		return r.may("XQ.CANCEL", p.Stream, "")
+	}
+	return j.Unfinished() && r.may("XQ.ABORT", p.Stream, "0-1") && r.may("XDEL", p.Stream, "0-1")
+}
+
+// selectedJobs returns the IDs and names in a form.
+func (r *request) selectedJobs() (refs []string, _ error) {
+	for _, value := range r.PostForm["id"] {
+		ref, err := url.QueryUnescape(value)
+		if err != nil {
+			return nil, err
+		}
+		refs = append(refs, ref)
+	}
+	if refs == nil {
+		return nil, errNoJobSelected
+	}
+	return slices.Compact(slices.Sorted(slices.Values(refs))), nil
+}
+
+// describeJobs names one job, or counts several.
+func describeJobs(refs []string) string {
+	if len(refs) == 1 {
+		return "job " + display.Text(refs[0]).Short()
+	}
+	return display.Count(len(refs), "job", "jobs")
+}
+
+func cancelJobs(r *request, p subject) (string, error) {
+	refs, err := r.selectedJobs()
+	if err != nil {
+		return "", err
+	}
+	q := &question{
+		"Cancel " + describeJobs(refs) + " of " + p.Stream.String() + "?", "Cancel job",
+		"This deletes the entry or schedule for all consumer groups, and cannot be undone. A worker that has a job is notified at its next heartbeat.",
+	}
+	if len(refs) > 1 {
+		q.Button = "Cancel " + describeJobs(refs)
+	}
+	if err := q.ask(r); err != nil {
+		return "", err
+	}
+	others, err := r.xq().CancelJobs(string(p.Stream), refs...)
+	cancelled := slices.DeleteFunc(refs, func(ref string) bool { return slices.Contains(others, ref) })
+	if err == nil && len(others) == 1 {
+		err = errors.New(describeJobs(others) + " has already finished, or does not exist")
+	} else if err == nil && others != nil {
+		err = errors.New(describeJobs(others) + " have already finished, or do not exist")
+	}
+	return partly(len(cancelled), "Cancelled "+describeJobs(cancelled)+".", err)
+}
+
+// retryJobs retries the selected jobs, or all in a state.
+func retryJobs(r *request, p subject) (string, error) {
+	g, err := r.group(p)
+	if err != nil {
+		return "", err
+	}
+	jobs, err := r.jobsToRetry(p, g)
+	if err != nil {
+		return "", err
+	}
+	var pending []string
+	var dead []job
+	for _, j := range jobs {
+		if j.DeadID != "" {
+			dead = append(dead, j)
+		} else if j.ID != "" {
+			pending = append(pending, j.ID)
+		}
+	}
+	retried, err := r.retryPending(p, pending)
+	if err == nil {
+		var redriven int
+		redriven, err = r.retryDead(p, deadLettersOr(policyOf(g.Settings).DeadLetters(), p), dead)
+		retried += redriven
+	}
+	if left := len(jobs) - retried; err == nil && left > 0 {
+		err = errors.New(display.Count(left, "job is", "jobs are") + " no longer parked or retrying, or had no dead letter to redrive")
+	}
+	return partly(retried, "Retried "+display.Count(retried, "job", "jobs")+".", err)
+}
+
+func (r *request) jobsToRetry(p subject, g *overview.Group) (jobs []job, _ error) {
+	if state := r.PostFormValue("all"); state != "" {
+		return r.jobsIn(p, state)
+	}
+	refs, err := r.selectedJobs()
+	deadline := time.Now().Add(searchTimeout)
+	for i := 0; i < len(refs) && err == nil; i++ {
+		var j job
+		j, err = r.job(p, g, refs[i], deadline)
+		jobs = append(jobs, j)
+	}
+	return jobs, err
+}
+
+// jobsIn returns about maxRetried of the jobs in a state at most, without those that were redriven already.
+func (r *request) jobsIn(p subject, state string) (jobs []job, _ error) {
+	const pageSize = 1000
+	for cursor := ""; ; {
+		page, next, err := r.xq().Jobs(string(p.Stream), string(p.Group), state, cursor, pageSize)
+		for _, j := range page {
+			if j.RedrivenAs == "" {
+				jobs = append(jobs, job{xqreply.Job{ID: j.ID, DeadID: j.DeadID}})
+			}
+		}
+		if err != nil || next == "" || len(jobs) >= maxRetried {
+			return jobs, err
+		}
+		cursor = next
+	}
+}
+
+func (r *request) retryPending(p subject, ids []string) (retried int, _ error) {
+	for part := range slices.Chunk(ids, pendingPage) {
+		replies, err := r.xq().Retry(string(p.Stream), string(p.Group), part...)
+		if err != nil {
+			return retried, err
+		}
+		for _, ok := range replies {
+			retried += asInt(ok)
+		}
+	}
+	return retried, nil
+}
+
+// retryDead redrives the dead letters of jobs, oldest first, because some may become new entries.
+func (r *request) retryDead(p subject, deadLetters display.Text, jobs []job) (redriven int, _ error) {
+	slices.SortFunc(jobs, func(a, b job) int { return compareIDs(a.DeadID, b.DeadID) })
+	for part := range slices.Chunk(jobs, deadLetterPage) {
+		replies, err := r.pipeline(len(part), func(i int) []any {
+			return []any{"XQ.REDRIVE", deadLetters, p.Stream, p.Group, part[i].DeadID, part[i].DeadID}
+		})
+		for _, reply := range replies {
+			moved, _, failed := xqreply.RedriveOf(reply)
+			redriven += int(moved)
+			err = cmp.Or(err, failed)
+		}
+		if err != nil {
+			return redriven, err
+		}
+	}
+	return redriven, nil
+}
