@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -11,11 +12,15 @@ type JobBroker interface {
 	// AddJob is like Publish, and returns the ID of the job.
 	AddJob(ctx context.Context, m Message) (id string, err error)
 	Job(ctx context.Context, topic, group, id string) (Job, error)
-	// AwaitJob is like Job, but may wait for the job to finish. A missing group is a transient error.
+	// AwaitJob is like Job, but may wait for the job to finish. A missing group is a transient error
+	// that wraps ErrNoQueue; the job is then set if it is scheduled or waiting.
 	AwaitJob(ctx context.Context, topic, group, id string) (Job, error)
 	AbortJob(ctx context.Context, topic, group, id string) (aborted bool, err error)
 	CountJobs(ctx context.Context, topic, group string) (Counts, error)
 }
+
+// ErrNoQueue means that no consumer has set up the group as a work queue, or that it was deleted.
+var ErrNoQueue = errors.New("no consumer has set up the group")
 
 // JobState is the state of a job in the server. A message that a Consumer has prefetched, or will
 // retry, is JobRunning.
@@ -44,6 +49,7 @@ type Job struct {
 	Error         string // of the last failed attempt
 	Progress      string
 	Result        []byte
+	ResultDropped bool   // the job is done, but its result could not be stored, usually because it was too large
 	DeadID        string // the entry ID of the dead letter
 	RedrivenAs    string // the ID of the new job, if a redrive could not keep the ID
 }
@@ -64,7 +70,7 @@ func (e *JobError) Error() string {
 	text := fmt.Sprintf("the job is %s", e.Job.State)
 	switch {
 	case e.Job.State == JobUnknown:
-		return text + ": it does not exist, or Consumer.History does not cover when it finished or became due"
+		return text + ": it does not exist, its queue was deleted, or Consumer.History does not cover when it finished"
 	case e.Job.Error != "":
 		return text + ": " + e.Job.Error
 	}

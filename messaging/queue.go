@@ -52,18 +52,25 @@ func (q *Queue) Job(ctx context.Context, id string) (job Job, err error) {
 
 // Result blocks until a job is done or ctx is done, and returns what the handler has passed to
 // SetResult, or nil. It follows a job that was redriven. If the job is dead, parked, cancelled or
-// unknown, the error is a *JobError.
+// unknown, the error is a *JobError. A job becomes unknown if its queue is deleted.
 func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 	b, err := q.broker()
 	if err != nil {
 		return nil, err
 	}
+	hadQueue, wasKnown := false, false
 	for try := 1; ; try++ {
 		next := time.After(Retry{Min: firstPause, Max: time.Second}.backoff(try))
 		job, err := b.AwaitJob(ctx, q.Topic, q.Group, id)
 		switch {
 		case Classify(err) == Hopeless:
 			return nil, err
+		case errors.Is(err, ErrNoQueue):
+			known := job.State == JobScheduled || job.State == JobWaiting
+			if hadQueue || wasKnown && !known {
+				return nil, &JobError{Job: Job{ID: id, State: JobUnknown}}
+			}
+			wasKnown = known
 		case err != nil, job.State == JobScheduled:
 		case job.State == JobDone:
 			return job.Result, nil
@@ -74,6 +81,7 @@ func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 		default:
 			return nil, &JobError{Job: job}
 		}
+		hadQueue = hadQueue || err == nil
 		select {
 		case <-next:
 		case <-ctx.Done():

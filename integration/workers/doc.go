@@ -44,8 +44,9 @@
 // prints "OK <entry ID or schedule name>", "UNKNOWN" or "ERROR <text>". A request with "op" makes another
 // call, and prints after "OK":
 //
-//	job      the state of the job "id"
+//	job      the state of the job "id", followed by ", result dropped" if so
 //	result   its result, or "!" and the state in which it has failed
+//	results  how many of "count" concurrent waits, for the schedules numbered from 0, have failed
 //	abort    true if it has been cancelled, or false
 //	counts   the numbers of waiting, running and scheduled jobs
 //	many     how many of "count" jobs, numbered from 0, one call has added

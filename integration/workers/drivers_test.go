@@ -60,6 +60,7 @@ type settings struct {
 	PerShard          bool   `json:"perShard,omitempty"`
 	RetentionMaxAgeMs int    `json:"retentionMaxAgeMs,omitempty"`
 	Telemetry         bool   `json:"telemetry,omitempty"`
+	Reports           bool   `json:"-"` // millrace consume reports progress and results, as the packages always do
 }
 
 type sentinel struct {
@@ -122,6 +123,8 @@ func (d driver) command(t *testing.T, mode string, s settings) *exec.Cmd {
 		"--ca-cert":      s.CA,
 		"--order-by":     s.OrderBy,
 		"--batch":        fmt.Sprint(s.Batch),
+		"--progress":     fmt.Sprint(s.Reports),
+		"--result":       fmt.Sprint(s.Reports),
 		"--exclusive":    fmt.Sprint(s.Exclusive),
 	} {
 		if !slices.Contains([]string{"", "0", "0ms", "false"}, value) {

@@ -167,7 +167,12 @@ func (p goProducer) call(ctx context.Context, r request) (any, error) {
 	switch r.Op {
 	case "job":
 		status, err := p.Job(ctx, r.ID)
+		if status.ResultDropped {
+			return status.State + ", result dropped", err
+		}
 		return status.State, err
+	case "results":
+		return p.countFailedWaits(ctx, r.Count), nil
 	case "result":
 		result, err := p.Result(ctx, r.ID)
 		if failed, is := errors.AsType[*messaging.JobError](err); is {
@@ -241,4 +246,19 @@ func (p goProducer) burst(ctx context.Context, n int) string {
 	}
 	calls.Wait()
 	return fmt.Sprint(added.Load(), unknown.Load(), failed.Load())
+}
+
+func (p goProducer) countFailedWaits(ctx context.Context, n int) int64 {
+	var failed atomic.Int64
+	var calls sync.WaitGroup
+	for i := range n {
+		calls.Go(func() {
+			_, err := p.Result(ctx, fmt.Sprint(i))
+			if _, is := errors.AsType[*messaging.JobError](err); is {
+				failed.Add(1)
+			}
+		})
+	}
+	calls.Wait()
+	return failed.Load()
 }

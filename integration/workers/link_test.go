@@ -23,6 +23,7 @@ type link struct {
 	// node is the number of the node that new connections reach. The earlier nodes have lost their quorum.
 	node    atomic.Int64
 	sending sync.Mutex
+	lookups atomic.Int64 // the XQ.JOB commands that have passed
 }
 
 // connectThrough makes the next processes use a link.
@@ -65,6 +66,9 @@ func (l *link) serve(conn net.Conn, addr string) {
 		encoded := command.Append(nil)
 		if node != l.node.Load() {
 			encoded = resptest.Encode([]string{"EVAL", "return redis.error_reply('CLUSTERDOWN no quorum')", "0"})
+		}
+		if strings.EqualFold(command.Word(0), "XQ.JOB") {
+			l.lookups.Add(1)
 		}
 		if strings.EqualFold(command.Word(0), l.mutesAfter) {
 			muted.Store(true)

@@ -37,7 +37,7 @@ type Broker struct {
 
 	client redis.UniversalClient
 	links  links
-	waits  waitSlots
+	waits  *waitSlots
 	slow   atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
 
 	mu         sync.Mutex

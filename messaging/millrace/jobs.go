@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -36,7 +37,7 @@ func (b *Broker) jobFailure(feature string, err error) error {
 
 // awaitsWorker reports whether a group is missing, or is not a work queue yet.
 func awaitsWorker(err error) bool {
-	return errcode.Is(err, errcode.NoGroup, errcode.NotAQueue)
+	return errcode.Is(err, errcode.NoGroup, errcode.NotAQueue) || errors.Is(err, errEarly)
 }
 
 // isEntryID reports whether id can be an entry ID. It can still be a name, such as "2030-12".
@@ -57,29 +58,55 @@ func (b *Broker) AddJob(ctx context.Context, m messaging.Message) (id string, er
 // Job implements messaging.JobBroker.
 func (b *Broker) Job(ctx context.Context, topic, group, id string) (messaging.Job, error) {
 	job, err := b.findJob(ctx, topic, group, id)
+	if errors.Is(err, errEarly) {
+		return job, nil
+	}
 	return job, b.jobFailure("Queue.Job", err)
 }
+
+// errEarly accompanies the state of a job whose stream exists, but whose queue does not.
+var errEarly = fmt.Errorf("%w yet", messaging.ErrNoQueue)
 
 // findJob looks up a job by its entry ID, with the given options, or else by its name.
 func (b *Broker) findJob(ctx context.Context, topic, group, id string, options ...any) (messaging.Job, error) {
 	if isEntryID(id) {
-		job, err := jobOf(b.client.Do(ctx, append([]any{"XQ.JOB", topic, group, id}, options...)...))
+		job, err := b.askJob(ctx, []any{"XQ.JOB", topic, group, id}, options)
 		if job.State != messaging.JobUnknown {
 			return job, err
 		}
 	}
-	job, err := jobOf(b.client.Do(ctx, "XQ.JOB", topic, group, "NAME", id))
+	job, err := b.askJob(ctx, []any{"XQ.JOB", topic, group, "NAME", id}, nil)
 	if job.State == messaging.JobUnknown {
 		job.ID = id
 	}
 	return job, err
 }
 
+// askJob runs XQ.JOB with the options for blocking, if any, and otherwise with ORNEW if the server has it.
+func (b *Broker) askJob(ctx context.Context, command, options []any) (messaging.Job, error) {
+	if options != nil {
+		if job, err := jobOf(b.client.Do(ctx, slices.Concat(command, options)...)); !awaitsWorker(err) {
+			return job, err
+		}
+	}
+	if time.Now().Unix() >= b.waits.orNewAt.Load() {
+		job, err := jobOf(b.client.Do(ctx, slices.Concat(command, []any{"ORNEW"})...))
+		if !isTooOld(err) {
+			return job, err
+		}
+		b.waits.orNewAt.Store(time.Now().Add(time.Minute).Unix())
+	}
+	return jobOf(b.client.Do(ctx, command...))
+}
+
 func jobOf(reply *redis.Cmd) (messaging.Job, error) {
 	j, err := xqreply.JobOf(reply)
+	if err == nil && j.Revision == "" {
+		err = errEarly
+	}
 	job := messaging.Job{
 		ID: j.ID, State: messaging.JobState(j.State), Consumer: j.Consumer, Due: optionalTime(j.Due), Finished: optionalTime(j.Finished),
-		Error: j.Error, DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
+		Error: j.Error, ResultDropped: j.ResultDropped, DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
 	}
 	if j.Attempts != nil {
 		job.Attempts = int(*j.Attempts)
@@ -128,12 +155,23 @@ func (b *Broker) abortNamed(ctx context.Context, topic, group, name string) (boo
 		job, err = b.findJob(ctx, topic, group, job.RedrivenAs)
 	}
 	switch {
+	case awaitsWorker(err) && job.State == messaging.JobWaiting:
+		return b.abortEarly(ctx, topic, job.ID)
 	case awaitsWorker(err):
 		return false, nil
 	case job.ID == "" || job.ID == name:
 		return false, err
 	}
 	return b.abortEntry(ctx, topic, job.ID)
+}
+
+// abortEarly cancels a job whose queue does not exist yet, so that XQ.ABORT may find none.
+func (b *Broker) abortEarly(ctx context.Context, topic, id string) (bool, error) {
+	if aborted, err := b.abortEntry(ctx, topic, id); err != nil || aborted {
+		return aborted, err
+	}
+	deleted, err := b.client.XDel(ctx, topic, id).Result()
+	return deleted > 0, err
 }
 
 // CountJobs implements messaging.JobBroker. Until the group exists, all entries count as waiting.

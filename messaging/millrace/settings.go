@@ -2,10 +2,13 @@ package millrace
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
@@ -14,7 +17,7 @@ const (
 	defaultConsumerIdle = time.Hour
 )
 
-// configureGroup replaces the settings of the member's group in a topic.
+// configureGroup replaces the settings of the member's group in a topic, except those that a Consumer cannot express.
 func (m *member) configureGroup(ctx context.Context, topic string, l layout, created bool) error {
 	history := m.historySettings()
 	if !m.has.queues {
@@ -40,18 +43,42 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout, cre
 	if idle := m.consumerIdle(former, created); idle > 0 {
 		args = append(args, "CONSUMERIDLE", idle)
 	}
-	args = append(m.appendRules(args, l), history...)
-	send := func(command string) error { return m.client.Do(ctx, append([]any{command}, args...)...).Err() }
+	args = slices.Concat(m.appendRules(args, l), history)
+	send := func(command string, more ...any) error {
+		return m.client.Do(ctx, slices.Concat([]any{command}, args, more)...).Err()
+	}
 
 	// Another member may have just created the group. XQ.SET could remove its CONSUMERIDLE.
 	if !created && known && len(former) == 0 && m.has.rules && send("XQ.ALTER") == nil {
 		return nil
 	}
-	err = send("XQ.SET")
+	kept := operatorSettings(former, l, slices.Contains(args, any("PERSHARD")))
+	err = send("XQ.SET", kept...)
+	if conflict := err; kept != nil && errcode.Is(conflict, "ERR *") { // such as a GROUPIDLE below the lease
+		if err = send("XQ.SET"); err == nil {
+			m.s.Logger.Warn("removed settings of the group that conflict with the consumer's", "topic", topic, "settings", kept, "err", conflict)
+		}
+	}
 	if history != nil {
 		return m.jobFailure("History", err)
 	}
 	return m.Failure(err)
+}
+
+// operatorSettings returns those of a group's former settings for which a Consumer has no field.
+func operatorSettings(former []string, l layout, confirmed bool) (args []any) {
+	for _, option := range queueopts.Split(former) {
+		switch option[0] {
+		case "MAXINFLIGHT":
+			if l.shards > 0 && !confirmed {
+				args = append(args, "PERSHARD")
+			}
+			fallthrough
+		case "BACKOFF", "GROUPIDLE":
+			args = append(args, redisconn.Args(option)...)
+		}
+	}
+	return args
 }
 
 func (m *member) historySettings() (args []any) {
@@ -72,10 +99,9 @@ func (m *member) consumerIdle(former []string, created bool) int64 {
 	case created:
 		return millis(defaultConsumerIdle)
 	}
-	for i := 1; i < len(former); i++ {
-		if ms, err := strconv.ParseInt(former[i], 10, 64); err == nil && former[i-1] == "CONSUMERIDLE" {
-			return ms
-		}
+	var ms int64
+	if values, ok := queueopts.Get(former, "CONSUMERIDLE"); ok {
+		ms, _ = strconv.ParseInt(values[0], 10, 64) // the server has validated it
 	}
-	return 0
+	return ms
 }

@@ -62,7 +62,7 @@ func (m *member) ackResults(ctx context.Context, ds []*messaging.Delivery) (rest
 	if !slices.ContainsFunc(ds, func(d *messaging.Delivery) bool { return d.Result != nil }) {
 		return ds, nil
 	}
-	var sending []*messaging.Delivery
+	var sending, dropped []*messaging.Delivery
 	size := 0
 	for _, d := range ds {
 		switch {
@@ -70,7 +70,7 @@ func (m *member) ackResults(ctx context.Context, ds []*messaging.Delivery) (rest
 			rest = append(rest, d)
 		case len(d.Result) > maxResult:
 			m.warnOfResult(d, errLargeResult)
-			rest = append(rest, d)
+			dropped = append(dropped, d)
 		default:
 			sending = append(sending, d)
 			size += len(d.Result)
@@ -93,9 +93,26 @@ func (m *member) ackResults(ctx context.Context, ds []*messaging.Delivery) (rest
 			return nil, err
 		}
 		m.warnOfResult(sending[i], err)
-		rest = append(rest, sending[i])
+		dropped = append(dropped, sending[i])
 	}
-	return rest, nil
+	return append(rest, m.ackAsDropped(ctx, dropped)...), nil
+}
+
+// ackAsDropped acknowledges messages without their results. It returns those for which that fails, as
+// it does below feature level 7.
+func (m *member) ackAsDropped(ctx context.Context, ds []*messaging.Delivery) (rest []*messaging.Delivery) {
+	p := m.client.Pipeline()
+	for _, d := range ds {
+		r := d.Receipt.(receipt)
+		p.Do(ctx, "XQ.ACK", r.topic, m.s.Group, r.id, "", "DROPPED")
+	}
+	replies, _ := p.Exec(ctx) // a failed command has no value
+	for i, reply := range replies {
+		if reply.(*redis.Cmd).Val() == nil {
+			rest = append(rest, ds[i])
+		}
+	}
+	return rest
 }
 
 // warnOfResult logs at most once a second.

@@ -3,10 +3,13 @@ package millrace
 import (
 	"context"
 	"errors"
+	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -15,9 +18,11 @@ import (
 type waitSlots struct {
 	blocking, polling chan struct{}
 	block             time.Duration
+	scheduled         pace
+	orNewAt           atomic.Int64 // the Unix time until which the server is assumed to lack ORNEW
 }
 
-func newWaitSlots(c redis.UniversalClient) waitSlots {
+func newWaitSlots(c redis.UniversalClient) *waitSlots {
 	var pool int
 	var timeout time.Duration
 	switch c := c.(type) {
@@ -26,7 +31,7 @@ func newWaitSlots(c redis.UniversalClient) waitSlots {
 	case *redis.ClusterClient:
 		pool, timeout = c.Options().PoolSize, c.Options().ReadTimeout
 	}
-	w := waitSlots{make(chan struct{}, pool/4), make(chan struct{}, max(pool/4, 1)), time.Second}
+	w := &waitSlots{blocking: make(chan struct{}, pool/4), polling: make(chan struct{}, max(pool/4, 1)), block: time.Second}
 	if timeout > 0 {
 		w.block = min(w.block, timeout/2)
 	}
@@ -34,7 +39,7 @@ func newWaitSlots(c redis.UniversalClient) waitSlots {
 }
 
 // acquire returns the semaphore in which it has taken a slot, and the options for XQ.JOB.
-func (w waitSlots) acquire(ctx context.Context) (slot chan struct{}, options []any, err error) {
+func (w *waitSlots) acquire(ctx context.Context) (slot chan struct{}, options []any, err error) {
 	select {
 	case w.blocking <- struct{}{}:
 		return w.blocking, []any{"BLOCK", millis(w.block)}, nil
@@ -48,7 +53,7 @@ func (w waitSlots) acquire(ctx context.Context) (slot chan struct{}, options []a
 	}
 }
 
-// AwaitJob implements messaging.JobBroker. It waits up to a second.
+// AwaitJob implements messaging.JobBroker. It waits up to a second, or 8 s for a scheduled job.
 func (b *Broker) AwaitJob(ctx context.Context, topic, group, id string) (messaging.Job, error) {
 	slot, options, err := b.waits.acquire(ctx)
 	if err != nil {
@@ -66,9 +71,14 @@ func (b *Broker) AwaitJob(ctx context.Context, topic, group, id string) (messagi
 	case <-ctx.Done():
 		return messaging.Job{}, context.Cause(ctx)
 	}
+	if job.State == messaging.JobScheduled {
+		syncx.Sleep(ctx, b.waits.scheduled.pause(job.Due))
+	}
 	switch {
-	case awaitsWorker(err):
+	case errors.Is(err, errEarly):
 		return job, err
+	case awaitsWorker(err):
+		return job, fmt.Errorf("%w: %w", messaging.ErrNoQueue, err)
 	case errors.Is(err, redis.ErrClosed):
 		return job, messaging.Permanent(err)
 	}

@@ -2,6 +2,7 @@ package telemetry
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -24,6 +25,8 @@ type Telemetry struct {
 	// ContinueTrace makes a handler's span a child of the publish span, as in the Node.js and Python
 	// packages. Otherwise the span only links to it.
 	ContinueTrace bool
+	// System is the attribute messaging.system, such as "kafka". The default is "millrace".
+	System string
 }
 
 const scope = "github.com/millrace-io/millrace/messaging"
@@ -35,39 +38,43 @@ func (t Telemetry) tracer() trace.Tracer {
 	return t.Tracer.Tracer(scope)
 }
 
-func (t Telemetry) seconds(name, description string) metric.Float64Histogram {
+// seconds returns a histogram with the bucket boundaries of the conventions, followed by longer ones.
+func (t Telemetry) seconds(name, description string, longer ...float64) metric.Float64Histogram {
 	meter := otel.Meter(scope)
 	if t.Meter != nil {
 		meter = t.Meter.Meter(scope)
 	}
-	h, err := meter.Float64Histogram(name, metric.WithUnit("s"), metric.WithDescription(description))
+	boundaries := append([]float64{0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10}, longer...)
+	h, err := meter.Float64Histogram(name, metric.WithUnit("s"), metric.WithDescription(description), metric.WithExplicitBucketBoundaries(boundaries...))
 	if err != nil {
 		panic("messaging: " + err.Error()) // the name is invalid
 	}
 	return h
 }
 
-func topicIs(topic string) attribute.KeyValue {
-	return attribute.String("messaging.destination.name", topic)
+// attributes returns those that the spans and metrics of an operation share.
+func (t Telemetry) attributes(operation, topic string) []attribute.KeyValue {
+	return []attribute.KeyValue{
+		attribute.String("messaging.system", cmp.Or(t.System, "millrace")),
+		attribute.String("messaging.destination.name", topic),
+		attribute.String("messaging.operation.name", operation),
+		attribute.String("messaging.operation.type", operation),
+	}
 }
-
-var (
-	publishes = attribute.String("messaging.operation.type", "send")
-	processes = attribute.String("messaging.operation.type", "process")
-)
 
 // w3c writes and reads the header traceparent.
 var w3c propagation.TraceContext
 
 // Publish returns a Broker that creates a span for each publish. The spans of the messages' handlers link to it.
 func (t Telemetry) Publish(b messaging.Broker) messaging.Broker {
-	return &broker{b, t.tracer(), t.seconds("messaging.client.operation.duration", "Duration of publish operations.")}
+	return &broker{b, t, t.tracer(), t.seconds("messaging.client.operation.duration", "Duration of publish operations.")}
 }
 
 type broker struct {
 	messaging.Broker
-	tracer trace.Tracer
-	took   metric.Float64Histogram
+	telemetry Telemetry
+	tracer    trace.Tracer
+	took      metric.Float64Histogram
 }
 
 // Publish implements messaging.Broker.
@@ -78,7 +85,7 @@ func (b *broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 // send calls publish in a span, with copies of the messages that carry the span's context.
 func (b *broker) send(ctx context.Context, msgs []messaging.Message, publish func(context.Context, ...messaging.Message) error) error {
 	began := time.Now()
-	about := []attribute.KeyValue{topicIs(msgs[0].Topic), publishes}
+	about := b.telemetry.attributes("send", msgs[0].Topic)
 	ctx, span := b.tracer.Start(ctx, "send "+msgs[0].Topic, trace.WithSpanKind(trace.SpanKindProducer),
 		trace.WithAttributes(append(about, attribute.Int("messaging.batch.message_count", len(msgs)))...))
 	defer span.End()
@@ -111,11 +118,11 @@ func (b *broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 func (t Telemetry) Process() messaging.Middleware {
 	tracer := t.tracer()
 	took := t.seconds("messaging.process.duration", "Duration of message handlers.")
-	lag := t.seconds("messaging.process.lag", "Age of a message when its handler started.")
+	lag := t.seconds("messaging.process.lag", "Age of a message when its handler started.", 30, 60, 300, 900, 3600, 10_800)
 	return func(next messaging.Handler) messaging.Handler {
 		return func(ctx context.Context, m messaging.Message) error {
 			began := time.Now()
-			about := []attribute.KeyValue{topicIs(m.Topic), processes}
+			about := t.attributes("process", m.Topic)
 			from := trace.SpanContextFromContext(w3c.Extract(ctx, carrierOf(&m)))
 			if t.ContinueTrace && from.IsValid() {
 				ctx = trace.ContextWithRemoteSpanContext(ctx, from)

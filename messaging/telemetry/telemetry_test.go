@@ -2,11 +2,17 @@ package telemetry_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/metric/noop"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/memory"
 	"github.com/millrace-io/millrace/messaging/telemetry"
 )
 
@@ -22,6 +28,52 @@ func TestTraceOfAPlainEntryContinuesOnRequest(t *testing.T) {
 		})
 		if err := handler(t.Context(), m); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+// recorder is a provider whose histograms keep what the conventions define.
+type recorder struct {
+	noop.MeterProvider
+	meter
+}
+
+type meter struct {
+	noop.Meter
+	histograms map[string]*histogram
+}
+
+type histogram struct {
+	noop.Float64Histogram
+	boundaries []float64
+	attributes attribute.Set
+}
+
+func (r recorder) Meter(string, ...metric.MeterOption) metric.Meter { return r.meter }
+
+func (m meter) Float64Histogram(name string, options ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
+	m.histograms[name] = &histogram{boundaries: metric.NewFloat64HistogramConfig(options...).ExplicitBucketBoundaries()}
+	return m.histograms[name], nil
+}
+
+func (h *histogram) Record(_ context.Context, _ float64, options ...metric.RecordOption) {
+	h.attributes = metric.NewRecordConfig(options).Attributes()
+}
+
+func TestMetricsFollowTheConventions(t *testing.T) {
+	all := map[string]*histogram{}
+	measured := telemetry.Telemetry{Meter: recorder{meter: meter{histograms: all}}}
+	m := messaging.Message{Topic: "jobs"}
+	must.OK(t, measured.Publish(new(memory.Broker)).Publish(t.Context(), m))
+	must.OK(t, measured.Process()(func(context.Context, messaging.Message) error { return nil })(t.Context(), m))
+	for name, operation := range map[string]string{"messaging.client.operation.duration": "send", "messaging.process.duration": "process"} {
+		if got := fmt.Sprint(all[name].boundaries); got != "[0.005 0.01 0.025 0.05 0.075 0.1 0.25 0.5 0.75 1 2.5 5 7.5 10]" {
+			t.Errorf("%s has the boundaries %s", name, got)
+		}
+		for key, want := range map[attribute.Key]string{"messaging.system": "millrace", "messaging.operation.name": operation} {
+			if got, _ := all[name].attributes.Value(key); got.AsString() != want {
+				t.Errorf("%s has %s %q, want %q", name, key, got.AsString(), want)
+			}
 		}
 	}
 }

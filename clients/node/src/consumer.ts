@@ -7,7 +7,7 @@ import { Connection, type ConnectionOptions, TIMEOUT } from './connection.js'
 import { codeOf, isFatal, mayHaveRun, needingUpgrade, needsReconnect, retryOf, retryPause } from './errors.js'
 import { encodeLimited } from './fields.js'
 import type { Group } from './group.js'
-import { type Entry, Lease } from './job.js'
+import { type Entry, type Job, Lease } from './job.js'
 import { type Command, ErrorReply } from './resp.js'
 import { parseStatus } from './status.js'
 import { now, pause } from './time.js'
@@ -18,6 +18,7 @@ const PENDING_PAGE = 1000
 const MAX_READ_SIZE = 1 << 20
 const MAX_RESULT = 64 << 10
 const PROGRESS_INTERVAL = 100
+const MAX_FAILED = 10_000
 /** How long XQ.JOB is not sent after the server has rejected it, in milliseconds. */
 const LOOKUP_PAUSE = 300_000
 /** The server's errors for an attempt whose worker has reported nothing. */
@@ -41,6 +42,8 @@ export class Consumer {
   readonly name = `${hostname()}-${process.pid}-${randomBytes(4).toString('hex')}`
   /** The latest delivery of each job whose result is not yet stored. */
   readonly held = new Map<string, Lease>()
+  /** The attempts that this worker has failed, oldest first, of jobs that have one attempt left. */
+  readonly #failed = new Map<string, number>()
   readonly #group: Group
   readonly #report: (error: unknown) => void
   readonly #warn: Warn
@@ -102,7 +105,9 @@ export class Consumer {
   /** Returns the jobs in their last attempt whose previous attempt may have ended in a crash. */
   async suspects(leases: Lease[]): Promise<Lease[]> {
     const { maxAttempts } = this.#group
-    const last = leases.filter(lease => maxAttempts >= 2 && lease.job.attempt >= maxAttempts)
+    const last = leases.filter(({ job }) => (
+      maxAttempts >= 2 && job.attempt >= maxAttempts && this.#failed.get(job.id) !== job.attempt - 1
+    ))
     if (last.length === 0 || now() < this.#lookUpAt) {
       return last
     }
@@ -114,21 +119,28 @@ export class Consumer {
   ackWith(lease: Lease, value: unknown): Promise<void> {
     const { stream, name } = this.#group
     const warn = (error: unknown) => this.#warn(`job ${lease.job.id} is acknowledged without its result`, error)
-    let result: string | Buffer
-    try {
-      result = encodeLimited('the result', value, MAX_RESULT)
-    } catch (error) {
-      warn(error)
-      return this.ack(lease)
-    }
-    return this.#store([lease], async () => {
+    /** Returns false if the server rejects the command. */
+    const tryAck = async (words: Command, rejected?: (error: unknown) => void) => {
       try {
-        await this.#send([lease], ids => ['XQ.ACK', stream, name, ...ids, result])
+        await this.#send([lease], ids => ['XQ.ACK', stream, name, ...ids, ...words])
+        return true
       } catch (error) {
         if (needsReconnect(error)) {
           throw error
         }
-        warn(needingUpgrade('a result', error))
+        rejected?.(needingUpgrade('a result', error))
+        return false
+      }
+    }
+    let result: string | Buffer | undefined
+    try {
+      result = encodeLimited('the result', value, MAX_RESULT)
+    } catch (error) {
+      warn(error)
+    }
+    return this.#store([lease], async () => {
+      const stored = result !== undefined && await tryAck([result], warn)
+      if (!stored && !await tryAck(['', 'DROPPED'])) {
         await this.#send([lease], ids => ['XACK', stream, name, ...ids])
       }
     })
@@ -153,6 +165,9 @@ export class Consumer {
     const requested = retryOf(thrown)
     const mode = requested === 'never' ? 'FATAL' : 'FAIL'
     const delay = typeof requested === 'number' ? ['DELAY', String(requested)] : []
+    if (mode === 'FAIL') {
+      this.#rememberFailure(lease.job)
+    }
     const send = () => this.#send([lease], ids => [...this.#nack(mode, ids), ...delay, 'ERROR', text])
     return this.#store([lease], retry => retry || this.#isOverdue(lease) ? this.#inTurn(send) : send())
   }
@@ -184,9 +199,24 @@ export class Consumer {
 
   #hold(entry: Entry): Lease {
     const lease = new Lease(entry, lease => void this.#sendProgress(lease))
+    if (this.#failed.get(lease.job.id) !== lease.job.attempt - 1) { // a redrive has restarted the attempts
+      this.#failed.delete(lease.job.id)
+    }
     this.held.get(lease.job.id)?.lose()
     this.held.set(lease.job.id, lease)
     return lease
+  }
+
+  #rememberFailure({ id, attempt }: Job): void {
+    if (attempt + 1 === this.#group.maxAttempts) {
+      this.#failed.set(id, attempt)
+    }
+    for (const oldest of this.#failed.keys()) {
+      if (this.#failed.size <= MAX_FAILED) {
+        break
+      }
+      this.#failed.delete(oldest)
+    }
   }
 
   async #followsReportedFailure({ job }: Lease): Promise<boolean> {

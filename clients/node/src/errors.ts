@@ -103,9 +103,14 @@ export function namingKey(error: unknown, key: string): unknown {
   return new Error(`${textOf(error)}: key "${key}" is not a stream; use another name`, { cause: error })
 }
 
+/** Reports whether the server, or the feature level of its cluster, lacks a command or an option. */
+export function isUnsupported(error: unknown): boolean {
+  return /^ERR .*(unknown command|syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))
+}
+
 /** Explains the error of a server that lacks a feature of 0.6. Returns any other error unchanged. */
 export function needingUpgrade(feature: string, error: unknown): unknown {
-  if (!/^ERR .*(unknown command|syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))) {
+  if (!isUnsupported(error)) {
     return error
   }
   return new Error(`${feature} needs Millrace 0.6, at feature level 6: ${textOf(error)}`, { cause: error })

@@ -20,6 +20,7 @@ export class Group {
   ackWait = DEFAULT_ACK_WAIT
   /** The limit of DEADLETTER, or 0. */
   maxAttempts = 0
+  hasHistory = false
   #created = false // by this worker, and still without its settings
   #orderBy?: Buffer
   #exclusive = false
@@ -124,6 +125,7 @@ export class Group {
     const { settings } = await this.#info(connection)
     this.ackWait = Number(settings.get('ACKWAIT')?.[0].toString() ?? this.ackWait)
     this.maxAttempts = Number(settings.get('DEADLETTER')?.[0].toString() ?? 0)
+    this.hasHistory = settings.has('HISTORY')
     this.#orderBy = settings.get('ORDERBY')?.[0]
     this.#exclusive = settings.has('EXCLUSIVE')
   }

@@ -1,8 +1,9 @@
 import { Caller } from './caller.js'
 import { Connection, type ConnectionOptions } from './connection.js'
-import { codeOf, ignoreMissing, isOutage, namingKey, needingUpgrade, textOf, TimeoutError } from './errors.js'
+import { codeOf, ignoreMissing, isOutage, isUnsupported, namingKey, needingUpgrade, textOf, TimeoutError } from './errors.js'
+import { Pace } from './pace.js'
 import { type Counts, isEntryId, JobFailedError, type JobStatus, parseCounts, parseStatus, rawResultOf } from './status.js'
-import { pause, within } from './time.js'
+import { now, pause, within } from './time.js'
 
 /** This many waits block on a connection of their own. The others poll on a shared one. */
 const BLOCKING = 4
@@ -11,6 +12,7 @@ const BLOCK = 2000
 const FIRST_POLL = 10
 const LONGEST_POLL = 500
 const POLLS_PER_MS = 5 // of all waits together
+const OLD_SERVER = 60_000 // how long ORNEW is not sent after the server has rejected it
 
 const ACTIVE = ['waiting', 'running', 'retrying']
 
@@ -21,6 +23,8 @@ export class Lookups {
   readonly #caller: Caller
   readonly #blocking: Connection[]
   readonly #free: Connection[]
+  readonly #pace = new Pace()
+  #orNewAt = 0
   readonly #waits = new Set<AbortController>()
   /** The waits of each signal share one listener, because Node warns about more than ten. */
   readonly #signals = new Map<AbortSignal, { waits: Set<AbortController>, abort: () => void }>()
@@ -89,34 +93,48 @@ export class Lookups {
       return rawResultOf(job)
     }
     const unknown = 'the group has no record of it: the ID is wrong, its schedule was cancelled, ' +
-      'or the option history does not cover when it finished or became due'
+      'the queue was deleted, or the option history does not cover when it finished'
     const reason = job.state === 'unknown' ? unknown : job.error?.split('\n')[0]
     throw new JobFailedError(`queue "${this.#stream}": job ${id} is ${job.state}${reason ? `: ${reason}` : ''}`, job)
   }
 
   /** Returns the final status. `note` receives the reason for each wait. */
   async #awaitEnd(id: string, signal: AbortSignal, note: (text: string) => void): Promise<JobStatus> {
+    const seen = { queue: false, job: false }
     for (let delay = FIRST_POLL; ; delay = Math.min(delay * 1.5, LONGEST_POLL)) {
       signal.throwIfAborted()
+      let job: JobStatus | undefined
       try {
-        let job = await this.#find(id)
-        note(job ? `it is ${job.state}` : `no worker has set up the group "${this.#group}"`)
-        while (job?.id && ACTIVE.includes(job.state) && this.#free.length > 0 && !signal.aborted) {
+        job = await this.#find(id)
+        const hasQueue = Boolean(job?.revision)
+        const isKnown = job !== undefined && job.state !== 'unknown'
+        if ((seen.queue && !hasQueue) || (seen.job && !isKnown)) {
+          return { ...parseStatus([]), id: job?.id ?? null }
+        }
+        seen.queue = hasQueue
+        seen.job = isKnown
+        note(job && hasQueue ? `it is ${job.state}` : `no worker has set up the group "${this.#group}"`)
+        while (hasQueue && job?.id && ACTIVE.includes(job.state) && this.#free.length > 0 && !signal.aborted) {
           id = job.id
           note(`it is ${job.state}`)
           job = await this.#block(id)
         }
-        if (job && !job.redrivenAs && job.state !== 'scheduled' && !ACTIVE.includes(job.state)) {
+        if (hasQueue && job && !job.redrivenAs && job.state !== 'scheduled' && !ACTIVE.includes(job.state)) {
           return job
         }
-        id = job?.redrivenAs ?? job?.id ?? id
+        id = job?.redrivenAs ?? (isKnown ? job?.id : null) ?? id
       } catch (error) {
         if (!isOutage(error) && codeOf(error) !== 'UNBLOCKED') {
           throw needingUpgrade('result', namingKey(error, this.#stream))
         }
         note(textOf(error))
       }
-      await pause(Math.max(delay, this.#waits.size / POLLS_PER_MS), signal)
+      if (job?.state === 'scheduled') {
+        delay = FIRST_POLL
+        await pause(this.#pace.pause(job.due ?? 0), signal)
+      } else {
+        await pause(Math.max(delay, this.#waits.size / POLLS_PER_MS), signal)
+      }
     }
   }
 
@@ -132,11 +150,26 @@ export class Lookups {
   /** The name of a schedule can look like an entry ID, as 2030-12 does. */
   async #find(id: string): Promise<JobStatus | undefined> {
     if (!isEntryId(id)) {
-      return this.#ask(['NAME', id])
+      return this.#askEarly(['NAME', id])
     }
-    const job = await this.#ask([id])
-    const named = job?.state === 'unknown' ? await this.#ask(['NAME', id]) : undefined
+    const job = await this.#askEarly([id])
+    const named = job?.state === 'unknown' ? await this.#askEarly(['NAME', id]) : undefined
     return named && named.state !== 'unknown' ? named : job
+  }
+
+  /** Is like `#ask`, but from Millrace 0.7 on, the stream suffices. */
+  async #askEarly(words: string[]): Promise<JobStatus | undefined> {
+    if (now() >= this.#orNewAt) {
+      try {
+        return await this.#ask([...words, 'ORNEW'])
+      } catch (error) {
+        if (!isUnsupported(error)) {
+          throw error
+        }
+        this.#orNewAt = now() + OLD_SERVER
+      }
+    }
+    return this.#ask(words)
   }
 
   /** Returns undefined until a worker has set up the group. */

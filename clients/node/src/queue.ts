@@ -212,7 +212,20 @@ export class Queue {
     while (job.redrivenAs) {
       job = await this.#lookups.job(job.redrivenAs)
     }
+    if (job.id !== null && job.state === 'waiting' && job.revision === null) {
+      return await this.#abortEntry(job.id) || this.#deleteEntry(job.id)
+    }
     return job.id !== null && job.id !== id && this.#abortEntry(job.id)
+  }
+
+  /** Cancels a job whose group no worker has set up, so that XQ.ABORT finds no queue. */
+  async #deleteEntry(id: string): Promise<boolean> {
+    const what = `the cancellation of job ${id}`
+    const { reply, repeated } = await this.#caller.write<number>(what, ['XDEL', this.name, id])
+    if (reply === 0 && repeated) {
+      throw this.#caller.unknown(what, 'a reply was lost, and the job is no longer waiting')
+    }
+    return reply > 0
   }
 
   async #abortEntry(id: string): Promise<boolean> {

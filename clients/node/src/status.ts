@@ -17,11 +17,13 @@ export interface JobStatus {
   error: string | null
   progress: string | null
   result: string | null
+  /** The job is done, but its result could not be stored, usually because it was too large. */
+  resultDropped: boolean
   /** The ID of the dead letter. */
   deadId: string | null
   /** The ID of the new job, if a redrive could not keep the ID. */
   redrivenAs: string | null
-  /** An opaque hash of the other fields. */
+  /** An opaque hash of the other fields. It is null until a worker has set up the group. */
   revision: string | null
 }
 
@@ -77,6 +79,7 @@ export function parseStatus(reply: unknown[]): JobStatus {
     error: text('error'),
     progress: text('progress'),
     result: text('result'),
+    resultDropped: number('result-dropped') === 1,
     deadId: text('dead-id'),
     redrivenAs: text('redriven-as'),
     revision: text('revision'),

@@ -12,6 +12,10 @@ const METRICS = {
   'messaging.process.lag': 'Age of a message when its handler started.',
 }
 
+/** The bucket boundaries of OpenTelemetry's conventions for messaging, in seconds. */
+const BOUNDARIES = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10]
+const LAG_BOUNDARIES = [...BOUNDARIES, 30, 60, 300, 900, 3600, 10_800]
+
 type Metric = keyof typeof METRICS
 
 /** Spans and metrics with the names of the Go library, for the program's global providers. */
@@ -73,11 +77,20 @@ export class Telemetry {
   }
 
   #attributes(operation: string): OpenTelemetry.Attributes {
-    return { 'messaging.destination.name': this.#stream, 'messaging.operation.type': operation }
+    return {
+      'messaging.system': 'millrace',
+      'messaging.destination.name': this.#stream,
+      'messaging.operation.name': operation,
+      'messaging.operation.type': operation,
+    }
   }
 
   #record(name: Metric, milliseconds: number, attributes: OpenTelemetry.Attributes): void {
-    this.#histograms[name] ??= this.#api.metrics.getMeter(SCOPE).createHistogram(name, { unit: 's', description: METRICS[name] })
+    this.#histograms[name] ??= this.#api.metrics.getMeter(SCOPE).createHistogram(name, {
+      unit: 's',
+      description: METRICS[name],
+      advice: { explicitBucketBoundaries: name === 'messaging.process.lag' ? LAG_BOUNDARIES : BOUNDARIES },
+    })
     this.#histograms[name].record(milliseconds / 1000, attributes)
   }
 

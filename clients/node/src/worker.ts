@@ -70,6 +70,7 @@ export class Worker extends EventEmitter<Events> {
   readonly #fetching: Promise<void>
   #wake = () => {} // makes the fetch loop check its state again
   #started = false
+  #explainedResults = false
   readonly #watched = { ready: false, closed: false } // the promises that the program has read
   #closing?: Promise<void>
   #fatal?: Error
@@ -198,8 +199,7 @@ export class Worker extends EventEmitter<Events> {
       if (lease.lost) {
         break
       }
-      const hasResult = this.#keepsResults && result !== undefined
-      acks.push(hasResult ? this.#consumer.ackWith(lease, result) : this.#consumer.ack(lease))
+      acks.push(this.#keeps(result) ? this.#consumer.ackWith(lease, result) : this.#consumer.ack(lease))
       this.#end(lease)
     }
     const rest = lane.slice(acks.length)
@@ -216,6 +216,16 @@ export class Worker extends EventEmitter<Events> {
     if (rest.length > 0) {
       await this.#consumer.release(rest)
     }
+  }
+
+  /** Reports whether a handler's return value is stored. Without the option, it may be returned by accident. */
+  #keeps(result: unknown): boolean {
+    if (result !== undefined && !this.#keepsResults && this.#group.hasHistory && !this.#explainedResults) {
+      this.#explainedResults = true
+      console.warn(`millrace: worker of "${this.name}": the queue has a history, but this worker stores no results; ` +
+        'to store what its handler returns, set the option history')
+    }
+    return this.#keepsResults && result !== undefined
   }
 
   #end(lease: Lease): void {

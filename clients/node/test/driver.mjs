@@ -93,7 +93,14 @@ const operations = {
     queue.add(fields, { id, delay: delayMs, every: everyMs, cron, timeZone, timeout })
   ),
   many: (queue, { count, timeout }) => queue.addMany(numbered(count), { timeout }),
-  job: async (queue, { id }) => (await queue.job(id)).state,
+  async job(queue, { id }) {
+    const { state, resultDropped } = await queue.job(id)
+    return resultDropped ? `${state}, result dropped` : state
+  },
+  async results(queue, { count }) {
+    const waits = await Promise.allSettled(Array.from(numbered(count), ({ n }) => queue.result(n)))
+    return waits.filter(wait => wait.reason instanceof JobFailedError).length
+  },
   abort: (queue, { id }) => queue.abort(id),
   result: (queue, { id }) => queue.result(id).catch(error => (
     error instanceof JobFailedError ? `!${error.job.state}` : Promise.reject(error)

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { Worker as Thread } from 'node:worker_threads'
-import { trace } from '@opentelemetry/api'
+import { metrics, trace } from '@opentelemetry/api'
 import { BasicTracerProvider } from '@opentelemetry/sdk-trace-base'
 import * as millrace from 'millrace'
 import { describeFailure } from '../dist/failure.js'
@@ -263,6 +263,9 @@ describe('handlers', concurrently, () => {
   test('a job continues the trace of its producer, unless it recurs', async t => {
     const spans = []
     trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [{ onStart() {}, onEnd: span => spans.push(span) }] }))
+    const measured = {}
+    const createHistogram = (name, { advice }) => ({ record: (_, attributes) => { measured[name] = { ...advice, ...attributes } } })
+    metrics.setGlobalMeterProvider({ getMeter: () => ({ createHistogram }) })
     const queue = openQueue(t, 'traced', { url, telemetry: true })
     await queue.addMany([{ n: 1, traceparent: 'old' }])
     const { next } = startWorker(t, 'traced', { telemetry: true })
@@ -271,6 +274,9 @@ describe('handlers', concurrently, () => {
     const { spanId } = spans[0].spanContext()
     assert.deepEqual(spans.map(span => span.name), ['send traced', 'process traced'])
     assert.deepEqual([spans[1].parentSpanContext.spanId, spans[1].links[0].context.spanId], [spanId, spanId])
+    const duration = measured['messaging.process.duration']
+    assert.deepEqual([duration.explicitBucketBoundaries[0], duration.explicitBucketBoundaries.at(-1)], [0.005, 10])
+    assert.deepEqual([duration['messaging.system'], duration['messaging.operation.name']], ['millrace', 'process'])
     await queue.add({ n: 2 }, { id: 'hourly', every: history, delay: 0 })
     assert.deepEqual((await next()).fields, { n: '2' })
   })

@@ -39,6 +39,11 @@ class TelemetryTest(Case):
         self.assertEqual(
             names, {"messaging.client.operation.duration", "messaging.process.duration", "messaging.process.lag"}
         )
+        by_name = {metric.name: metric for scope in scopes for metric in scope.metrics}
+        point = by_name["messaging.process.duration"].data.data_points[0]
+        self.assertEqual((point.explicit_bounds[0], point.explicit_bounds[-1]), (0.005, 10))
+        self.assertEqual(point.attributes["messaging.system"], "millrace")
+        self.assertEqual(point.attributes["messaging.operation.name"], "process")
 
     async def test_trace_is_added_only_on_request_and_not_to_recurring_jobs(self):
         await self.queue.add({"n": 1})

@@ -138,7 +138,7 @@ class InThreads:
 
     def __init__(self, name, **options):
         self.queue = millrace.Queue(name, **options)
-        self.threads = concurrent.futures.ThreadPoolExecutor(400)
+        self.threads = concurrent.futures.ThreadPoolExecutor(1000)
 
     def __getattr__(self, name):
         async def call(*args, **options):
@@ -152,7 +152,11 @@ async def answer(queue, request, timeout):
     jobs = ({"n": str(n), "customer": "c"} for n in range(request.get("count", 0)))
     match request.get("op"):
         case "job":
-            return (await queue.job(id)).state
+            job = await queue.job(id)
+            return f"{job.state}, result dropped" if job.result_dropped else job.state
+        case "results":
+            ends = await asyncio.gather(*(queue.result(job["n"]) for job in jobs), return_exceptions=True)
+            return sum(isinstance(end, millrace.JobFailedError) for end in ends)
         case "result":
             return await queue.result(id) or ""
         case "abort":

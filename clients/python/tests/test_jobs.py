@@ -45,6 +45,19 @@ class ResultTest(Case):
         self.assertEqual(await waits, [str(n) for n in range(50)])
         self.assertLessEqual(len(proxy.clients), WAIT_CONNECTIONS + 1)
 
+    async def test_close_ends_the_waits(self):
+        db.xgroup_create(self.name, "workers", 0, mkstream=True)
+        db.execute_command("XQ.SET", self.name, "GROUP", "workers", "ACKWAIT", 600_000)
+        ids = [await self.queue.add({"n": 1}), await self.queue.add({"n": 2}, delay=3600)]
+        blocking = millrace.Queue(self.name, url=url)
+        in_thread = [asyncio.to_thread(blocking.result, id) for id in ids]
+        waits = asyncio.gather(*map(self.queue.result, ids), *in_thread, return_exceptions=True)
+        while not waits.done():  # a wait that begins after close continues
+            await self.queue.close()
+            blocking.close()
+            await asyncio.sleep(0.05)
+        self.assertEqual([type(end) for end in await waits], [RuntimeError] * 4)
+
     async def test_name_that_looks_like_an_id_finds_its_job(self):
         ready = asyncio.Event()
         self.work(lambda job: "sent", history=600, on_ready=ready.set)

@@ -15,6 +15,10 @@ pause() {
   sleep "${value:-0}e-3"
 }
 
+field 'do'
+case $value in
+  result | progress) exec 4>&1 >&2 ;; # standard output is the result
+esac
 field n
 echo "START $JOB_ID $JOB_ATTEMPT $value"
 field 'do'
@@ -27,8 +31,16 @@ case $value:$JOB_ATTEMPT in
     echo boom >&2
     exit 65
     ;;
-  wait:* | stubborn:*)
-    [ "$value" = wait ] || trap '' TERM
+  result:*)
+    field times
+    times=${value:-1}
+    field text
+    yes "$value" | head -n "$times" | tr -d '\n' >&4
+    echo >&4
+    ;;
+  wait:* | stubborn:* | progress:*)
+    [ "$value" != progress ] || printf 'a tenth\nhalf\n' >&3
+    [ "$value" != stubborn ] || trap '' TERM
     field file
     until [ -e "$value" ]; do
       kill -0 "$PPID" || exit 1

@@ -37,7 +37,7 @@ class Consumer:
         self._leases = Leases(group, runner, self._fail)
         self._progress = Progress(group, runner)
         self._lanes = Lanes(group, runner, self._leases, results, self._progress, self._check)
-        self._isolation = Isolation(group, self._lanes)
+        self._isolation = Isolation(group, self._lanes, results)
         self._concurrency = concurrency
         self._drain = drain
         self._on_ready = on_ready

@@ -45,6 +45,7 @@ class Group:
         self.ack_wait = 0.0
         self.max_attempts = 0
         self.has_job_records = False  # from feature level 6 on
+        self.has_history = False
         self.order_by: str | None = None
         self.sequential = False  # all jobs are in one order
         # XQ.NACK cannot name a delivery. So if the server may have taken a job back, its XQ.NACK must
@@ -124,6 +125,7 @@ class Group:
         self.order_by = decode(settings[b"ORDERBY"][0]) if b"ORDERBY" in settings else None
         self.sequential = b"EXCLUSIVE" in settings and self.order_by is None
         self.max_attempts = int(settings.get(b"DEADLETTER", [0])[0])
+        self.has_history = b"HISTORY" in settings
         self.has_job_records = b"history-jobs" in info
         if b"DEADLETTER" in settings:
             self._dead_letter = decode(settings[b"DEADLETTER"][1])
@@ -148,6 +150,10 @@ class Group:
         for pair in results.items():
             words += pair
         await self._results.call(["XQ.ACK", self._stream, self._name, *words])
+
+    async def ack_as_dropped(self, ids: Sequence[str]) -> None:
+        words = [word for id in ids for word in (id, "")]
+        await self._results.call(["XQ.ACK", self._stream, self._name, *words, "DROPPED"])
 
     async def last_errors(self, ids: Sequence[str]) -> list[bytes | None]:
         replies = await self._reads.call_all([["XQ.JOB", self._stream, self._name, id] for id in ids])

@@ -16,6 +16,7 @@ from ._gate import gate
 from ._group import Group
 from ._lanes import Lane, Lanes
 from ._leases import Lease
+from ._results import Results
 
 PATIENCE = 30.0
 POLL_INTERVAL = 0.05  # the workers of a process share no event loop
@@ -30,9 +31,10 @@ _UNREPORTED = (b"timed out: not acknowledged", b"abandoned:")
 class Isolation:
     """Each begin_read that permits a read is followed by dispatch or give_way."""
 
-    def __init__(self, group: Group, lanes: Lanes) -> None:
+    def __init__(self, group: Group, lanes: Lanes, results: Results) -> None:
         self._group = group
         self._lanes = lanes
+        self._results = results
         self._is_reading = False
         self._drain_ends = 0.0
         self._may_ask_at = 0.0
@@ -115,7 +117,8 @@ class Isolation:
         self._lanes.start([lane for lane in lanes if suspects.isdisjoint(lane)])
 
     async def _find_suspects(self, leases: list[Lease]) -> set[Lease]:
-        last = [lease for lease in leases if 2 <= self._group.max_attempts <= lease.job.attempt]
+        unexplained = [lease for lease in leases if not self._results.follows_own_failure(lease.job)]
+        last = [lease for lease in unexplained if 2 <= self._group.max_attempts <= lease.job.attempt]
         if not last or not self._group.has_job_records or time.monotonic() < self._may_ask_at:
             return set(last)
         try:

@@ -60,9 +60,9 @@ class AsyncQueue:
         self.name = check_name("the name of the queue", name)
         address = Address(url, sentinel)
         self._link = self._link_class(address, self._connections)
-        self._waits = self._link_class(address, WAIT_CONNECTIONS)
         self._sender = Sender(name, self._link)
-        self._statuses = Statuses(self._sender, check_name("group", group), self._waits)
+        waits = self._link_class(address, WAIT_CONNECTIONS)
+        self._statuses = Statuses(self._sender, check_name("group", group), waits)
         self._telemetry = load_telemetry(telemetry, name)
         self._producer = uuid.uuid4().hex
         self._adds_begun = 0
@@ -133,11 +133,14 @@ class AsyncQueue:
         job = await self._statuses.job(id, "abort")
         while job.redriven_as is not None:
             job = await self._statuses.job(job.redriven_as, "abort")
+        if job.id is not None and job.state == "waiting" and job.revision is None:  # XQ.ABORT may find no queue yet
+            return await self._remove("XQ.ABORT", job.id) or await self._remove("XDEL", job.id)
         return job.id is not None and job.id != id and await self._remove("XQ.ABORT", job.id)
 
     async def close(self) -> None:
+        """See Queue.close."""
         self._link.close()
-        self._waits.close()
+        self._statuses.close()
 
     async def _add_now(self, command: Command, deadline: float) -> str:
         ended = self._adds_ended  # every add that overlaps this one can displace its ID
@@ -229,7 +232,7 @@ class Queue:
         return run_blocking(self._queue.add_many(iter(jobs), id=id, timeout=timeout))
 
     def job(self, id: str) -> JobStatus:
-        """Returns the status of a job. id is what add has returned. Until the group exists, it is unknown."""
+        """Returns the status of a job. id is what add has returned."""
         return run_blocking(self._queue.job(id))
 
     def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
@@ -255,4 +258,5 @@ class Queue:
         return run_blocking(self._queue.abort(id))
 
     def close(self) -> None:
+        """Closes the connections. Calls of result that are waiting raise RuntimeError."""
         run_blocking(self._queue.close())

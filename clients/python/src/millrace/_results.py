@@ -11,13 +11,21 @@ import redis
 from ._errors import backoff, code, is_transient, with_code
 from ._failure import Failure
 from ._group import Group
-from ._job import encode
+from ._job import Job, encode
 from ._leases import Lease
 from ._resp import Command
 
 MAX_RESULT_BYTES = 64 << 10
+MAX_FAILED = 10_000
 
 log = logging.getLogger("millrace")
+
+
+class _Dropped:
+    """A result that cannot be stored."""
+
+
+_Batch = dict[Lease, bytes | _Dropped | None]
 
 
 def is_outage(error: BaseException) -> bool:
@@ -29,15 +37,15 @@ def _report_dropped(id: str, reason: object) -> None:
     log.warning("job %s is acknowledged without its result: %s", id, reason)
 
 
-def _encode_result(id: str, value: object) -> bytes | None:
+def _encode_result(id: str, value: object) -> bytes | _Dropped:
     try:
         result = encode(value)
     except Exception as error:
         _report_dropped(id, error)
-        return None
+        return _Dropped()
     if len(result) > MAX_RESULT_BYTES:
         _report_dropped(id, f"it has {len(result)} bytes; the limit is {MAX_RESULT_BYTES}")
-        return None
+        return _Dropped()
     return result
 
 
@@ -45,35 +53,73 @@ class Results:
     def __init__(self, group: Group, keeps_values: bool) -> None:
         self._group = group
         self._keeps_values = keeps_values
-        self._batch: tuple[dict[Lease, bytes | None], asyncio.Task[None]] | None = None
+        self._batch: tuple[_Batch, asyncio.Task[None]] | None = None
+        self._has_explained = False
+        # The attempts that this worker has failed, oldest first, of jobs that have one attempt left.
+        self._failed: dict[str, int] = {}
 
     def ack(self, lease: Lease, value: object) -> asyncio.Task[None]:
         """Adds a job to the next acknowledgment, and returns the task that sends it."""
         if self._batch is None:
-            batch: dict[Lease, bytes | None] = {}
+            batch: _Batch = {}
             self._batch = (batch, asyncio.create_task(self._send_acks(batch)))
-        has_result = self._keeps_values and value is not None
-        self._batch[0][lease] = _encode_result(lease.job.id, value) if has_result else None
+        self._batch[0][lease] = _encode_result(lease.job.id, value) if self._keeps(value) else None
         return self._batch[1]
+
+    def follows_own_failure(self, job: Job) -> bool:
+        """Returns whether this worker has failed the previous attempt, which therefore did not crash."""
+        if self._failed.get(job.id) == job.attempt - 1:
+            return True
+        self._failed.pop(job.id, None)  # a redrive has restarted the attempts
+        return False
 
     async def release(self, leases: Sequence[Lease], options: Command = ()) -> None:
         """Returns jobs to the group without using up an attempt."""
         await self._report(leases, lambda ids: self._group.nack("SILENT", ids, options), is_nack=True)
 
     async def fail(self, lease: Lease, failure: Failure) -> None:
+        if failure.mode == "FAIL" and lease.job.attempt + 1 == self._group.max_attempts:
+            self._failed[lease.job.id] = lease.job.attempt
+            if len(self._failed) > MAX_FAILED:
+                del self._failed[next(iter(self._failed))]
         await self._report([lease], lambda ids: self._group.nack(failure.mode, ids, failure.options), is_nack=True)
 
-    async def _send_acks(self, batch: dict[Lease, bytes | None]) -> None:
+    def _keeps(self, value: object) -> bool:
+        """Without the option history, a handler may return its value by accident."""
+        if value is not None and not self._keeps_values and self._group.has_history and not self._has_explained:
+            self._has_explained = True
+            log.warning(
+                "the queue has a history, but this worker stores no results; "
+                "to store what its handler returns, set the option history"
+            )
+        return self._keeps_values and value is not None
+
+    async def _send_acks(self, batch: _Batch) -> None:
         await asyncio.sleep(0)  # lets the jobs that have ended at the same time join
         self._batch = None
-        results = {lease.job.id: result for lease, result in batch.items() if result is not None}
+        results = {lease.job.id: result for lease, result in batch.items() if isinstance(result, bytes)}
+        with_values = {lease.job.id for lease, result in batch.items() if result is not None}
 
         async def send(ids: list[str]) -> None:
             await self._store([id for id in ids if id in results], results)
-            if plain := [id for id in ids if id not in results]:
-                await self._group.ack(plain)
+            rest = [id for id in ids if id not in results]
+            if await self._mark_dropped([id for id in rest if id in with_values]):
+                rest = [id for id in rest if id not in with_values]
+            if rest:
+                await self._group.ack(rest)
 
         await self._report(list(batch), send)
+
+    async def _mark_dropped(self, ids: list[str]) -> bool:
+        """Acknowledges jobs without their results. Returns False if the server rejects that."""
+        try:
+            if ids:
+                await self._group.ack_as_dropped(ids)
+        except redis.ResponseError as error:
+            if is_transient(error):
+                raise
+            return False
+        return True
 
     async def _store(self, ids: list[str], results: dict[str, bytes]) -> None:
         """Acknowledges jobs with their results. Deletes from results those that the server rejects."""

@@ -11,12 +11,15 @@ import redis
 from ._errors import backoff, is_missing, is_transient, is_unsupported, name_key, needs_upgrade
 from ._job import PicklableError, decode
 from ._link import Link
+from ._pace import Pace
 from ._resp import Command, pairs
 from ._sender import Sender
 
 BLOCK_MS = 2000
 MAX_BLOCKED = 8  # further waits poll
 WAIT_CONNECTIONS = MAX_BLOCKED + 4
+CLOSE_CHECK = 0.25  # close can come from any thread or event loop, so waits poll for it
+OLD_SERVER = 60.0  # how long ORNEW is not sent after the server has rejected it
 
 _ACTIVE = {"waiting", "running", "retrying"}
 
@@ -38,6 +41,9 @@ class JobStatus:
     dead_id: str | None = None
     redriven_as: str | None = None
     revision: str | None = None
+    """None until a worker has set up the group."""
+    result_dropped: bool = False
+    """The job is done, but its result could not be stored, usually because it was too large."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -59,7 +65,7 @@ class JobFailedError(PicklableError):
     def __init__(self, id: str, job: JobStatus) -> None:
         unknown = (
             "the group has no record of it: the ID is wrong, its schedule was cancelled, "
-            "or the option history does not cover when it finished or became due"
+            "the queue was deleted, or the option history does not cover when it finished"
         )
         reason = unknown if job.state == "unknown" else job.error
         super().__init__(f"job {id!r} is {job.state}" + (f": {reason}" if reason else ""))
@@ -78,6 +84,7 @@ def _lacks_queue(error: BaseException) -> bool:
 
 def _parse(reply: list[Any]) -> JobStatus:
     found = {decode(name).replace("-", "_"): value for name, value in pairs(reply).items()}
+    found["result_dropped"] = found.get("result_dropped") == 1
     values: dict[str, Any] = {}
     for field in dataclasses.fields(JobStatus):
         value = found[field.name]
@@ -87,6 +94,32 @@ def _parse(reply: list[Any]) -> JobStatus:
     return JobStatus(**values)
 
 
+@dataclasses.dataclass
+class _Wait:
+    """One call of result."""
+
+    id: str
+    deadline: float
+    closings: int
+    reason: str = "the server has not replied"
+    had_queue: bool = False
+    was_known: bool = False
+
+    def record(self, job: JobStatus, group: str) -> None:
+        """Raises JobFailedError if the job will have no result."""
+        has_queue = job.revision is not None
+        is_known = job.state != "unknown"
+        if (self.had_queue and not has_queue) or (self.was_known and not is_known):
+            raise JobFailedError(self.id, JobStatus(id=job.id))
+        self.had_queue = has_queue
+        self.was_known = is_known
+        self.reason = f"it is {job.state}" if has_queue else f"no worker has set up the group {group!r}"
+        if is_known:  # the name of a recurring schedule moves on to its next job
+            self.id = job.redriven_as or job.id or self.id
+        if has_queue and job.redriven_as is None and job.state not in {*_ACTIVE, "scheduled", "done"}:
+            raise JobFailedError(self.id, job)
+
+
 class Statuses:
     def __init__(self, sender: Sender, group: str, waits: Link) -> None:
         self._sender = sender
@@ -94,6 +127,14 @@ class Statuses:
         self._waits = waits
         self._lookup: Command = ["XQ.JOB", sender.stream, group]
         self._blocked: set[object] = set()
+        self._pace = Pace()
+        self._or_new_at = 0.0
+        self._closings = 0
+
+    def close(self) -> None:
+        """Ends the current waits."""
+        self._closings += 1
+        self._waits.close()
 
     async def job(self, id: str, caller: str) -> JobStatus:
         try:
@@ -104,30 +145,44 @@ class Statuses:
             raise
 
     async def result(self, id: str, deadline: float) -> str | None:
+        wait = _Wait(id, deadline, self._closings)
         pauses = backoff()
-        last: object = "the server has not replied"
-        while time.monotonic() < deadline:
-            try:
-                job = await self._find(id, "result", lambda command: self._waits.call(command, deadline))
-                id = job.id or id  # the name of a recurring schedule moves on to its next job
-                last = f"it is {job.state}"
-                while job.state in _ACTIVE and len(self._blocked) < MAX_BLOCKED:
-                    job = await self._block(id, deadline)
-                    last = f"it is {job.state}"
-                if job.state == "done":
-                    return job.result
-                if job.redriven_as is not None:
-                    id = job.redriven_as
-                elif job.state not in _ACTIVE and job.state != "scheduled":
-                    raise JobFailedError(id, job)
-            except redis.RedisError as error:
-                name_key(error, self._sender.stream)
-                if not is_transient(error) and not _lacks_queue(error) and not str(error).startswith("UNBLOCKED"):
-                    raise
-                if time.monotonic() < deadline:
-                    last = str(error)
-            await self._waits.sleep(min(next(pauses), deadline - time.monotonic()))
-        raise TimeoutError(f"timed out waiting for the result of job {id!r}: {last}")
+        while self._continues(wait):
+            job = await self._observe(wait)
+            if job.state == "done":
+                return job.result
+            if job.state == "scheduled":
+                pauses = backoff()
+            pause = self._pace.pause(job.due or 0) if job.state == "scheduled" else next(pauses)
+            until = min(time.monotonic() + pause, deadline)
+            while self._continues(wait) and (left := until - time.monotonic()) > 0:
+                await self._waits.sleep(min(left, CLOSE_CHECK))
+        raise TimeoutError(f"timed out waiting for the result of job {wait.id!r}: {wait.reason}")
+
+    def _continues(self, wait: _Wait) -> bool:
+        if wait.closings != self._closings:
+            self._waits.close()  # the wait's connection was busy
+            raise RuntimeError(f"queue {self._sender.stream!r} was closed while waiting for job {wait.id!r}")
+        return time.monotonic() < wait.deadline
+
+    async def _observe(self, wait: _Wait) -> JobStatus:
+        """Returns the status, unless the job has failed. It is unknown while there is no answer yet."""
+        try:
+            job = await self._find(wait.id, "result", lambda command: self._waits.call(command, wait.deadline))
+            wait.record(job, self._group)
+            while job.revision and job.state in _ACTIVE and len(self._blocked) < MAX_BLOCKED and self._continues(wait):
+                job = await self._block(wait.id, wait.deadline)
+                wait.record(job, self._group)
+            return job
+        except redis.RedisError as error:
+            name_key(error, self._sender.stream)
+            if _lacks_queue(error):
+                wait.record(JobStatus(), self._group)
+            elif not is_transient(error) and not str(error).startswith("UNBLOCKED"):
+                raise
+            if time.monotonic() < wait.deadline:
+                wait.reason = str(error)
+            return JobStatus()
 
     async def counts(self) -> Counts:
         info = await self._info(self._group) or await self._info()
@@ -158,15 +213,26 @@ class Statuses:
     async def _find(self, id: str, caller: str, call: Callable[[Command], Awaitable[Any]]) -> JobStatus:
         """The name of a schedule can look like an entry ID, as 2027-01 does."""
         try:
-            job = _parse(await call([*self._lookup, id])) if is_entry_id(id) else None
+            job = await self._ask([id], call) if is_entry_id(id) else None
             if job is not None and job.state != "unknown":
                 return job
-            named = _parse(await call([*self._lookup, "NAME", id]))
+            named = await self._ask(["NAME", id], call)
         except redis.ResponseError as error:
             if is_unsupported(error):
                 raise needs_upgrade(f"queue.{caller}") from error
             raise
         return job if job is not None and named.state == "unknown" else named
+
+    async def _ask(self, words: Command, call: Callable[[Command], Awaitable[Any]]) -> JobStatus:
+        """From Millrace 0.7 on, the server also answers before a worker has set up the group."""
+        if time.monotonic() >= self._or_new_at:
+            try:
+                return _parse(await call([*self._lookup, *words, "ORNEW"]))
+            except redis.ResponseError as error:
+                if not is_unsupported(error):
+                    raise
+                self._or_new_at = time.monotonic() + OLD_SERVER
+        return _parse(await call([*self._lookup, *words]))
 
     async def _block(self, id: str, deadline: float) -> JobStatus:
         token = object()

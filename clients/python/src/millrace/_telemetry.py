@@ -11,10 +11,21 @@ from ._failure import summarize
 from ._job import Job, PermanentError, check_flag
 
 MESSAGE_COUNT = "messaging.batch.message_count"
+# The bucket boundaries of OpenTelemetry's conventions for messaging, in seconds.
+BOUNDARIES = (0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10)
+LAG_BOUNDARIES = (*BOUNDARIES, 30, 60, 300, 900, 3600, 10_800)
 
 
 def _api(module: str) -> Any:
     return importlib.import_module(f"opentelemetry.{module}")
+
+
+def _histogram(name: str, description: str, boundaries: tuple[float, ...] = BOUNDARIES) -> Any:
+    create = _api("metrics").get_meter("millrace").create_histogram
+    try:
+        return create(name, "s", description, explicit_bucket_boundaries_advisory=boundaries)
+    except TypeError:  # before opentelemetry-api 1.30
+        return create(name, "s", description)
 
 
 @dataclass
@@ -48,10 +59,9 @@ class Telemetry:
         self._trace = _api("trace")
         self._tracer = self._trace.get_tracer("millrace")
         self._w3c = _api("trace.propagation.tracecontext").TraceContextTextMapPropagator()
-        histogram = _api("metrics").get_meter("millrace").create_histogram
-        self._sends = histogram("messaging.client.operation.duration", "s", "Duration of publish operations.")
-        self._handlers = histogram("messaging.process.duration", "s", "Duration of message handlers.")
-        self._lag = histogram("messaging.process.lag", "s", "Age of a message when its handler started.")
+        self._sends = _histogram("messaging.client.operation.duration", "Duration of publish operations.")
+        self._handlers = _histogram("messaging.process.duration", "Duration of message handlers.")
+        self._lag = _histogram("messaging.process.lag", "Age of a message when its handler started.", LAG_BOUNDARIES)
 
     @contextlib.contextmanager
     def send(self, count: int) -> Iterator[list[bytes]]:
@@ -86,7 +96,12 @@ class Telemetry:
         return Operation(span, self._handlers, attributes, time.monotonic())
 
     def _attributes(self, operation: str) -> dict[str, str]:
-        return {"messaging.destination.name": self._stream, "messaging.operation.type": operation}
+        return {
+            "messaging.system": "millrace",
+            "messaging.destination.name": self._stream,
+            "messaging.operation.name": operation,
+            "messaging.operation.type": operation,
+        }
 
 
 def load_telemetry(enabled: bool, stream: str) -> Telemetry | None:
