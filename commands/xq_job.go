@@ -18,8 +18,8 @@ import (
 var xqJob = Parsed(Command{
 	Name: "xq.job", Syntax: "XQ.JOB key group <id [ORNEW | BLOCK milliseconds [SINCE revision]] | NAME name [ORNEW]>",
 	Summary: "Returns the state of a job in a work queue, with its error, progress or result.",
-	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as`, " +
-		"`revision` and `result-dropped`. What does not apply is null. `NAME` selects a schedule, or the latest job that it has added. " +
+	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
+		"and `revision`. What does not apply is null. A job whose worker could not store the result also has `result-dropped`. `NAME` selects a schedule, or the latest job that it has added. " +
 		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it, with a null `revision`. " +
 		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
 		"(0 for none), and in MULTI and scripts, it returns the current state. See [Job status and results](jobs.md).",
@@ -188,8 +188,8 @@ func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) group
 
 // appendJob appends a job as a map, to which the caller appends more fields.
 func appendJob(b []byte, c *Call, g *groups.Group, j *groups.Job, revision string, more int) []byte {
-	current := !c.BelowLevel(feature.DroppedResults)
-	if current {
+	dropped := j.ResultDropped && !c.BelowLevel(feature.DroppedResults)
+	if dropped {
 		more++
 	}
 	b = appendJobFields(wire.AppendMap(b, c.Proto, jobFields+1+more), c.Proto, g, j)
@@ -199,13 +199,10 @@ func appendJob(b []byte, c *Call, g *groups.Group, j *groups.Job, revision strin
 	} else {
 		b = wire.AppendBulkString(b, revision)
 	}
-	switch {
-	case !current:
-		return b
-	case j.ResultDropped:
-		return wire.AppendInt(wire.AppendBulkString(b, "result-dropped"), 1)
+	if dropped {
+		b = wire.AppendInt(wire.AppendBulkString(b, "result-dropped"), 1)
 	}
-	return wire.AppendNull(wire.AppendBulkString(b, "result-dropped"), c.Proto)
+	return b
 }
 
 // jobRevision encodes the fields again, so that it does not depend on the client's protocol.

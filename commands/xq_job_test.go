@@ -97,7 +97,6 @@ var jobStories = []struct{ name, settings, lines string }{
 		R c
 		XQ.ACK jobs g 1 dropped => 1
 		J 1 => "result", "dropped"
-		J 1 => "result-dropped", nil
 		XQ.ACK jobs g 1 x DROPPED => 0
 		R c
 		XQ.ACK jobs g 2 x 3 => each ID needs a result

@@ -127,7 +127,7 @@ func (tw *topicTwin) change(rt *rapid.T) {
 	tw.oneOf(rt, "XACK s g #i #i #i", "XACK s g #i nonsense", "XDEL s #i #i", "XDELEX s DELREF IDS 3 #i #i #i", "XACKDEL s g IDS 2 #i #i KEEPREF",
 		"XNACK s g FAIL IDS 2 #i #i RETRYCOUNT #n", "XQ.NACK s g #c SILENT IDS 3 #i #i #i", "XQ.TOUCH s g #c IDS 2 #i #i",
 		"XCLAIM s g #c 0 #i #i #i", "XCLAIM s g #c 0 #i #i FORCE JUSTID", "XCLAIM s h #c 0 #i #i", "XTRIM s MINID #i",
-		"XQ.ACK s g #i a #i b #i c", "XQ.ABORT s #i #i #i", "XQ.JOB s h NAME job#n", "XQ.JOBS s g", "XQ.JOBS s g waiting COUNT 5", "XQ.JOBS s h scheduled COUNT 2",
+		"XQ.ACK s g #i a #i b #i c", "XQ.ABORT s #i #i #i", "XQ.RETRY s g #i #i", "XQ.JOB s h NAME job#n", "XQ.JOBS s g", "XQ.JOBS s g waiting COUNT 5", "XQ.JOBS s h scheduled COUNT 2",
 		"XQ.SCHEDULE s job#n AT 999999999999#n * f v", "XQ.CANCEL s job#n job#n")
 }
 
