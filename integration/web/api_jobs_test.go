@@ -265,6 +265,25 @@ func TestTokenFollowsOnlyStateProgressAndResult(t *testing.T) {
 	request(t, "GET", address, "", "Last-Event-ID: end").want(t, 204, "")
 }
 
+func TestEventsOfAScheduledJobDoNotEndBeforeItDoes(t *testing.T) {
+	t.Parallel()
+	p := node.NewServer(t, t.TempDir())
+	c := p.Client()
+	addJobs(t, c, 0)
+	node.MustDo(t, c, "XQ.SCHEDULE", "s", "later", "IN", 3_600_000, "*", "f", "v")
+	response := must.Get((&http.Client{Timeout: waittest.Patience}).Get(p.Console() + "/v1/streams/s/groups/g/jobs/later/follow"))(t)
+	defer response.Body.Close()
+	events := bufio.NewReader(response.Body)
+	for _, want := range []string{`"scheduled"`, `"waiting"`} {
+		if event := must.Get(events.ReadString('\n'))(t) + must.Get(events.ReadString('\n'))(t); !strings.Contains(event, want) {
+			t.Fatalf("the event is %q, want %s", event, want)
+		}
+		if want == `"scheduled"` {
+			node.MustDo(t, c, "XQ.SCHEDULE", "s", "later", "IN", 0, "*", "f", "v")
+		}
+	}
+}
+
 func TestAPIFollowsAJobThroughAFailover(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()

@@ -39,6 +39,9 @@ func (j Job) Active() bool {
 	return j.State == JobWaiting || j.State == JobRunning || j.State == JobRetrying
 }
 
+// Ongoing reports whether the job is active or scheduled, so that its state will change without an operator.
+func (j Job) Ongoing() bool { return j.Active() || j.State == JobScheduled }
+
 // FailureReported reports whether the last failed attempt is known to have ended with a report of its worker, and so not in a crash.
 func (j Job) FailureReported() bool { return errcode.IsFromWorker(j.Error) }
 

@@ -38,14 +38,13 @@ func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServe
 			return err
 		}
 		r.Id = cmp.Or(job.ID, r.Id) // the name of a recurring schedule would move on to its next job
-		scheduled := job.State == xqreply.JobScheduled
 		if visible := visibleJob(ctx, job); !proto.Equal(visible, sent) {
-			if err := stream.Send(visible); err != nil || !job.Active() && !scheduled {
+			if err := stream.Send(visible); err != nil || !job.Ongoing() {
 				return err
 			}
 			sent = visible
 		}
-		if scheduled || !watch.await(ctx, job.Revision) {
+		if job.State == xqreply.JobScheduled || !watch.await(ctx, job.Revision) {
 			syncx.Sleep(ctx, jobPollEvery)
 		}
 		if ctx.Err() != nil {

@@ -35,7 +35,7 @@ func (j job) Status() jobStatus { return jobStatuses[j.State] }
 
 // Unfinished reports whether the job can be cancelled.
 func (j job) Unfinished() bool {
-	return j.Active() || j.State == xqreply.JobParked || j.State == xqreply.JobScheduled
+	return j.Ongoing() || j.State == xqreply.JobParked
 }
 
 // Ref returns the ID of the job, or the name of its schedule until it has one.
