@@ -3,6 +3,7 @@ package errtext_test
 import (
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/millrace-io/millrace/internal/errtext"
 )
@@ -43,6 +44,21 @@ func TestErrorOfAProgramBeginsWithItsMessage(t *testing.T) {
 		text := errtext.OfProgram(stderr)
 		if got := errtext.Message(text); got != want || !strings.HasSuffix(text, stderr) {
 			t.Errorf("%q: the error is %q with the message %q, want %q", stderr, text, got, want)
+		}
+	}
+}
+
+func TestMessageSurvivesALongTrace(t *testing.T) {
+	earlier := "Error: handled\n    at g (w.js:2:1)\n" + strings.Repeat("é working\n", 500)
+	for stderr, want := range map[string]string{
+		"Error: deep" + strings.Repeat("\n    at f (w.js:1:7)", 300) + "\n\nNode.js v22":           "Error: deep",
+		"panic: deep\n\ngoroutine 1 [running]:" + strings.Repeat("\nmain.f()\n\t/w.go:3", 300):     "panic: deep",
+		"Traceback:" + strings.Repeat("\n  File \"w.py\", line 3\n    f()", 300) + "\nKeyError: 1": "KeyError: 1",
+		"boom": "boom",
+	} {
+		text := errtext.OfProgram(earlier + stderr)
+		if got := errtext.Message(text); got != want || len(text) > 4<<10 || !utf8.ValidString(text) {
+			t.Errorf("the error has %d bytes and the message %q, want %q", len(text), got, want)
 		}
 	}
 }

@@ -20,8 +20,8 @@ import (
 // ExitFatal is the exit status for a job that must not be retried: EX_DATAERR of sysexits.h.
 const ExitFatal = 65
 
-// maxError is how much of the end of standard error is kept.
-const maxError = 2000
+// maxError is how much of the end of standard error is searched for the message of an error.
+const maxError = 128 << 10
 
 // Print returns a handler that writes each job to out.
 func Print(out io.Writer, format client.Format) Handler {
@@ -84,7 +84,7 @@ func (p *Program) Handle(ctx context.Context, a *Attempt) error {
 	case state == nil:
 		return fmt.Errorf("start the program of --exec: %w; check its #! line, and that its lines do not end in CRLF", err)
 	case state.Success():
-		a.Result = output.result()
+		a.Result, a.ResultCutOff = output.result(), output.cutOff
 		return nil
 	case client.CheckPipe(p.Stdout) != nil: // the job is not at fault
 		return client.CheckPipe(p.Stdout)

@@ -26,19 +26,29 @@ const (
 const progressEvery = 100 * time.Millisecond
 
 // resultBuffer keeps enough of a program's output to tell whether it exceeds maxResult.
-type resultBuffer struct{ kept []byte }
+type resultBuffer struct {
+	kept   []byte
+	cutOff bool // the output had not ended when the worker stopped reading
+}
+
+// ReadFrom implements io.ReaderFrom, with which exec.Cmd copies the output.
+func (r *resultBuffer) ReadFrom(output io.Reader) (int64, error) {
+	n, err := io.Copy(struct{ io.Writer }{r}, output)
+	r.cutOff = err != nil
+	return n, err
+}
 
 // Write implements io.Writer.
 func (r *resultBuffer) Write(b []byte) (int, error) {
-	const limit = maxResult + len("\n") + 1
+	const limit = maxResult + len("\r\n") + 1
 	r.kept = append(r.kept, b[:min(len(b), limit-len(r.kept))]...)
 	return len(b), nil
 }
 
 // result returns nil if there was no output. Text loses its final newline.
 func (r *resultBuffer) result() []byte {
-	if utf8.Valid(r.kept) {
-		return bytes.TrimSuffix(r.kept, []byte("\n"))
+	if line, ok := bytes.CutSuffix(r.kept, []byte("\n")); ok && utf8.Valid(line) {
+		return bytes.TrimSuffix(line, []byte("\r"))
 	}
 	return r.kept
 }
@@ -100,7 +110,9 @@ func (w *worker) reportProgress(ctx context.Context, j *job, text []byte) {
 // ackWithResult acknowledges a job that has a result. It returns false if the caller must send XACK.
 func (w *worker) ackWithResult(ctx context.Context, j *job) bool {
 	client, jobs := w.results.XQ(ctx), xq.Jobs{Stream: w.Stream, Group: w.Group, IDs: []string{j.ID.String()}}
-	if len(j.Result) > maxResult {
+	if j.ResultCutOff {
+		w.notify("Job %s is acknowledged without its result, because a background process kept standard output open. Wait for that process, or redirect its output.", j.ID)
+	} else if len(j.Result) > maxResult {
 		w.notify("Job %s is acknowledged without its result, which exceeds 64 KiB.", j.ID)
 	} else if _, err := client.Ack(jobs, [][]byte{j.Result}); err != nil {
 		w.notify("Job %s is acknowledged without its result: %v", j.ID, err)

@@ -36,8 +36,9 @@ type Handler func(context.Context, *Attempt) error
 // Attempt is one delivery of a job.
 type Attempt struct {
 	client.Entry
-	Progress func(text []byte) // stores the progress; not to be called after the Handler has returned
-	Result   []byte            // the Handler may set it
+	Progress     func(text []byte) // stores the progress; not to be called after the Handler has returned
+	Result       []byte            // the Handler may set it
+	ResultCutOff bool              // the Handler sets it if it could not read the whole result
 }
 
 // Failure is a failed attempt.
@@ -173,7 +174,7 @@ func (w *worker) process(batch, ctx context.Context, jobs []*job) (err error) {
 			break
 		}
 		rest = rest[1:]
-		if j.Result == nil || !w.ackWithResult(ctx, j) {
+		if j.Result == nil && !j.ResultCutOff || !w.ackWithResult(ctx, j) {
 			acks = append(acks, j.ID)
 		}
 	}
