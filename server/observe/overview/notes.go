@@ -14,10 +14,8 @@ func (r *Report) notes() (notes []string) {
 	}
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if r.Standalone && n.Level > 0 && n.Level < feature.SmallTail {
-			notes = append(notes, "This node is at feature level "+display.Number(int64(n.Level))+". After millrace cluster upgrade, "+
-				"stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. "+
-				"The upgrade prevents a rollback, and cold entries have only one copy on disk: take a backup first.")
+		if gains := upgradeGains(n); r.Standalone && gains != "" {
+			notes = append(notes, "This node is at feature level "+display.Number(int64(n.Level))+". After millrace cluster upgrade, "+gains)
 		}
 		if n.ColdEntries.Files > 0 && r.hasOnlyReplica(n) && r.Backups().File == "" {
 			notes = append(notes, r.about(n)+" has cold entries ("+display.Bytes(n.ColdEntries.Files)+") with neither a replica nor "+
@@ -25,6 +23,20 @@ func (r *Report) notes() (notes []string) {
 		}
 	}
 	return notes
+}
+
+// upgradeGains says what the newest feature level would change on a node, or returns "" if it has that level.
+func upgradeGains(n *Node) string {
+	switch {
+	case n.Level == 0: // unknown
+	case n.Level < feature.SmallTail:
+		return "stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. " +
+			"The upgrade prevents a rollback, and cold entries have only one copy on disk: take a backup first."
+	case n.Level < feature.JobNames:
+		return "a delayed job can be found and cancelled by its name after it is due, queues work around damaged entries, and " +
+			"flushes are atomic across partitions. The upgrade prevents a rollback: take a backup first."
+	}
+	return ""
 }
 
 // hasOnlyReplica reports whether some partition exists only on that node.

@@ -15,7 +15,8 @@ func TestNotesAreNotWarnings(t *testing.T) {
 		voters []string // nil for a standalone node
 		want   string
 	}{
-		"current level":           {node: overview.Node{Level: 6}},
+		"current level":           {node: overview.Node{Level: 7}},
+		"previous level":          {node: overview.Node{Level: 6}, want: "cancelled by its name"},
 		"unknown level":           {},
 		"older level":             {node: overview.Node{Level: 5}, want: "millrace cluster upgrade"},
 		"older level in cluster":  {node: overview.Node{Level: 5}, voters: []string{"a"}},

@@ -68,13 +68,15 @@ func TestBlockingJobIsNamed(t *testing.T) {
 
 func TestRetentionThatCannotTakeEffectIsReported(t *testing.T) {
 	for lines, want := range map[string]string{
-		"XQ.SET jobs MAXLEN 0 ACKED REFUSE 9":                  "",
-		"XQ.SET jobs MAXLEN 0 ACKED\nXGROUP DESTROY jobs g":    "ACKED",
-		"XQ.SET jobs MAXAGE 1000 ACKED\nXGROUP DESTROY jobs g": "ACKED",
-		"XQ.SET jobs MAXLEN 9 ACKED\nXGROUP DESTROY jobs g":    "",
-		"XQ.SET jobs MAXLEN 9 ACKED REFUSE 9":                  "REFUSE",
-		"XQ.SET jobs MAXLEN 9 MAXAGE 1000 ACKED REFUSE 9":      "",
-		"XQ.SET jobs MAXBYTES 900000 ACKED REFUSEBYTES 800000": "REFUSEBYTES",
+		"XQ.SET jobs MAXLEN 0 ACKED REFUSE 9":                          "",
+		"XQ.SET jobs MAXLEN 0 ACKED\nXGROUP DESTROY jobs g":            "ACKED",
+		"XQ.SET jobs MAXAGE 1000 ACKED\nXGROUP DESTROY jobs g":         "ACKED",
+		"XQ.SET jobs MAXLEN 9 ACKED\nXGROUP DESTROY jobs g":            "",
+		"XQ.SET jobs MAXLEN 9 ACKED REFUSE 9":                          "REFUSE",
+		"XQ.SET jobs MAXLEN 9 MAXAGE 1000 ACKED REFUSE 9":              "",
+		"XQ.SET jobs MAXBYTES 900000 ACKED REFUSEBYTES 800000":         "REFUSEBYTES",
+		"XQ.SET jobs MAXLEN 9 MAXBYTES 9000 REFUSE 9":                  "",
+		"XQ.SET jobs MAXLEN 9 MAXBYTES 9000 REFUSE 9 REFUSEBYTES 9000": "REFUSE",
 	} {
 		m := queueWith(t, feature.Newest, "", "ab")
 		m.expect(t, lines)

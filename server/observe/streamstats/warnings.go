@@ -66,12 +66,13 @@ func retentionBlockedBy(s *keyspace.StreamValue) string {
 	}
 	byLength, byBytes, byAge := r.MaxLen >= 0, r.MaxBytes >= 0, r.MaxAge >= 0
 	exceeds := byLength && s.Len() > uint64(r.MaxLen) || byBytes && s.EntryBytes() > r.MaxBytes || byAge && s.Len() > 0
+	reachable := byAge || byLength && (r.Refuse == 0 || r.Refuse > r.MaxLen) || byBytes && (r.RefuseBytes == 0 || r.RefuseBytes > r.MaxBytes)
 	switch {
 	case r.Acked && exceeds && s.NumGroups() == 0:
 		return "ACKED"
-	case byLength && !byBytes && !byAge && r.Refuse > 0 && r.Refuse <= r.MaxLen:
+	case byLength && !reachable:
 		return "REFUSE"
-	case byBytes && !byLength && !byAge && r.RefuseBytes > 0 && r.RefuseBytes <= r.MaxBytes:
+	case byBytes && !reachable:
 		return "REFUSEBYTES"
 	}
 	return ""
