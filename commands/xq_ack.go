@@ -18,7 +18,7 @@ var xqAck = Parsed(Command{
 	Name: "xq.ack", Syntax: "XQ.ACK key group id result [id result ...] [DROPPED]",
 	Summary: "Acknowledges jobs with their results, and returns the number acknowledged.",
 	Differences: "A result has at most 64 KiB, and is kept only if the queue has HISTORY. The first acknowledgment wins: a job that is " +
-		"finished or cancelled is not counted, and keeps its state. `DROPPED` records that the results were too large to store: pass empty ones. " +
+		"finished or cancelled is not counted, and keeps its state. `DROPPED` records that the results could not be stored: pass empty ones. " +
 		"That option needs 0.7, and never raises the feature level.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of pending entries and records.",
 	Level:       feature.JobRecords,

@@ -45,7 +45,7 @@ func jobOf(group string, j xqreply.Job) Job {
 func (j Job) String() string {
 	result := formatOptional(j.Result)
 	if j.ResultDropped {
-		result = "(dropped: it was too large to store)"
+		result = "(dropped: the worker could not store it)"
 	}
 	t := table{
 		{"id", j.ID}, {"group", j.Group.String()}, {"state", j.State}, {"attempts", formatOptional(j.Attempts)},

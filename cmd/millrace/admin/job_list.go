@@ -38,7 +38,7 @@ func (l JobList) String() string {
 	for _, j := range l.Jobs {
 		progress := ""
 		if j.Progress != nil {
-			progress = j.Progress.Short()
+			progress = shortCell(*j.Progress)
 		}
 		t.add(cmp.Or(j.ID, j.Name.String()), formatTime(cmp.Or(j.FinishedMs, j.DueMs)), formatOptional(j.Attempts), j.Consumer.String(), progress, shortError(j.Error))
 	}

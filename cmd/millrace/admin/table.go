@@ -85,5 +85,7 @@ func shortFields(encoded json.RawMessage) string {
 
 // shortError returns a cell with the message of an error.
 func shortError(text display.Text) string {
-	return ansi.Truncate(display.Text(errtext.Message(string(text))).String(), 38, "…")
+	return shortCell(display.Text(errtext.Message(string(text))))
 }
+
+func shortCell(text display.Text) string { return ansi.Truncate(text.String(), 38, "…") }
