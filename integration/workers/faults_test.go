@@ -19,6 +19,7 @@ var faultScenarios = []scenario{
 	{name: "failures keep the concurrency", run: failuresKeepConcurrency},
 	{name: "slow link", run: slowLink},
 	{name: "node loses its quorum", run: lostQuorum},
+	{name: "cold reads time out for a while", run: coldReadsTimeOut},
 	{name: "TLS checks the host", run: tlsChecksHost},
 	{name: "adds without replies", run: addsWithoutReplies, packagesOnly: true},
 	{name: "cause of an error", run: causeOfError},
@@ -89,6 +90,12 @@ func slowLink(q *queue) {
 	q.start()
 	q.awaitCounts(counts{"lag": 0, "pending": 0})
 	q.wantCounts(counts{"acked": 21, "dead": 0, "deliveries": 21})
+}
+
+// The node gives this reply while its disk fails with errors that pass.
+func coldReadsTimeOut(q *queue) {
+	q.connectThrough(&link{timeouts: map[string]int{"XREADGROUP": 2, "XACK": 2, "XQ.NACK": 2}})
+	retry(q)
 }
 
 func lostQuorum(q *queue) {

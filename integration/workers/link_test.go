@@ -24,6 +24,24 @@ type link struct {
 	node    atomic.Int64
 	sending sync.Mutex
 	lookups atomic.Int64 // the XQ.JOB commands that have passed
+
+	mu       sync.Mutex
+	timeouts map[string]int // how many more commands of each name fail like a cold read that times out
+}
+
+func (l *link) timesOut(name string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.timeouts[name] == 0 {
+		return false
+	}
+	l.timeouts[name]--
+	return true
+}
+
+// failWith returns a command whose reply is that error.
+func failWith(text string) []byte {
+	return resptest.Encode([]string{"EVAL", "return redis.error_reply(ARGV[1])", "0", text})
 }
 
 // connectThrough makes the next processes use a link.
@@ -65,7 +83,10 @@ func (l *link) serve(conn net.Conn, addr string) {
 		}
 		encoded := command.Append(nil)
 		if node != l.node.Load() {
-			encoded = resptest.Encode([]string{"EVAL", "return redis.error_reply('CLUSTERDOWN no quorum')", "0"})
+			encoded = failWith("CLUSTERDOWN no quorum")
+		}
+		if l.timesOut(strings.ToUpper(command.Word(0))) {
+			encoded = failWith("TRYAGAIN cannot read cold entries: the disk does not respond")
 		}
 		if strings.EqualFold(command.Word(0), "XQ.JOB") {
 			l.lookups.Add(1)

@@ -71,7 +71,7 @@ func timeoutSendsSIGTERM(q *queue) {
 	q.settings.TimeoutMs = shortMs
 	q.startCommand(q.withScript(`trap 'echo cleaned up >&2; exit 0' TERM; sleep 600 & wait`))
 	q.awaitCounts(counts{"lag": 0, "pending": 0})
-	q.wantDeadLetter(map[string]string{"dead-error": "cleaned up\ntimed out after"})
+	q.wantDeadLetter(map[string]string{"dead-error": "timed out after 4s\nStandard error:\ncleaned up"})
 }
 
 func signalToAllProcesses(q *queue) {
