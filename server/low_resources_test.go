@@ -38,10 +38,15 @@ func TestNearlyFullDiskAndMemoryAreLogged(t *testing.T) {
 	}
 	c.Must(t, "SETRANGE large 50000000 x") // else a tenth of the memory is less than what comes and goes
 	disk.SetLimit(disk.Used() + 16<<20)
-	waittest.Until(t, "both alarms ring", func() bool {
+	waittest.NoError(t, func() error {
 		// Again and again, as the memory in use falls when the garbage of the command above is found.
 		c.Must(t, fmt.Sprint("CONFIG SET maxmemory ", p.memory.Used()*105/100))
 		f := p.collector.Stats(stats.OfLog | stats.OfMemory)
-		return f.Log.DiskLow && f.Memory.Scarce && count("disk is nearly full: free some space") == 1 && count("memory use is close to maxmemory") == 1
+		// The use depends on the other tests in this process, and a new limit lets the alarm clear at once.
+		diskLines, raised, cleared := count("disk is nearly full: free some space"), count("memory use is close to maxmemory"), count("no longer close")
+		if f.Log.DiskLow && f.Memory.Scarce && diskLines == 1 && raised == cleared+1 {
+			return nil
+		}
+		return fmt.Errorf("disk alarm: %t, in %d lines; memory alarm: %t, raised %d and cleared %d times", f.Log.DiskLow, diskLines, f.Memory.Scarce, raised, cleared)
 	})
 }
