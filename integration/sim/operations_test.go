@@ -391,14 +391,39 @@ func TestLogIsTruncatedAfterAReplicaWasDropped(t *testing.T) {
 	})
 }
 
-// The node has left the meta group, so it never becomes ready again, but only it has the latest entries of a partition.
+func TestLeaderIsRemovedWhileItsPartitionMoves(t *testing.T) {
+	inCluster(t, func(w *world) { w.grow(4) }, func(w *world) []func() error {
+		return []func() error{w.placing, func() error {
+			ids, m := w.ids(0, 1, 2, 3), w.members[2]
+			m.process.doomed.Store(true)
+			w.network.Delay(m.bus, w.members[3].bus, 100*time.Millisecond) // the new replica is still a learner at the removal
+			return workload.InOrder(
+				w.adminStep("TRANSFER", "1", ids[2]),
+				w.adminStep("PLACE", "1", ids[1], ids[2], ids[3]),
+				w.adminStep("REMOVE", ids[2]),
+				m.wipe)
+		}}
+	})
+}
+
+func TestRemovalOfTheOnlyReplicaIsRefused(t *testing.T) {
+	inCluster(t, func(w *world) { w.grow(4) }, func(w *world) []func() error {
+		return []func() error{w.placing, func() error {
+			id := w.ids(2)[0]
+			return workload.InOrder(w.finishes(time.Minute, "PLACE", "1", id), w.adminFails("the only replica of partition 1", "REMOVE", id))
+		}}
+	})
+}
+
+// Only the leaving node has the latest entries of a partition.
 func TestLeavingNodeThatRestartsAsLeaderHandsOver(t *testing.T) {
 	inCluster(t, func(w *world) { w.grow(4) }, func(w *world) []func() error {
 		return []func() error{w.placing, func() error {
 			id, m := w.ids(2)[0], w.members[2]
-			w.members[3].stop() // prevents the partition from replacing the node yet
+			w.members[3].stop()
 			m.process.doomed.Store(true)
-			_, _ = w.ask(0, "MILLRACE", "REMOVE", id) // replies only when the node has left
+			_, _ = w.ask(2, "MILLRACE", "REMOVE", id) // the node itself replies before it has left
+			time.Sleep(300 * time.Millisecond)        // until it no longer votes in the meta group
 			w.members[1].stop()
 			if err := w.set("last", "1"); err != nil {
 				return err

@@ -35,13 +35,13 @@ func (r *reconciler) placed(ctx context.Context, s *situation, g *group, state *
 // hasNoneOfThePlaced reports whether a node neither has nor is assigned a replica of any partition that is placed on a subset of the
 // nodes.
 func (r *reconciler) hasNoneOfThePlaced(ctx context.Context, state *meta.State, node uint64) bool {
+	if slices.ContainsFunc(state.Layout(), func(p meta.Partition) bool { return p.Nodes != nil && p.On(node) }) {
+		return false
+	}
 	var status Status
 	for _, p := range state.Layout() {
 		if p.Nodes == nil {
 			continue
-		}
-		if p.On(node) {
-			return false
 		}
 		if status.Groups == nil {
 			status = r.c.Status(ctx)

@@ -148,6 +148,9 @@ func (r *reconciler) situation(ctx context.Context, g *group, state *meta.State)
 		return there && n.Phase == meta.Leaving || state.Removed(node)
 	}
 	s.held = func(node uint64) bool { return r.c.Links.held(state, node) }
+	if g.number == metaGroup { // a node that leads a placed partition can give it up only if it learns the new placement
+		s.listens = func(node uint64) bool { return !state.Removed(node) && !r.hasNoneOfThePlaced(ctx, state, node) }
+	}
 	if p, there := state.Partition(g.number - 1); there && p.Nodes != nil {
 		r.placed(ctx, s, g, state, &p)
 	}

@@ -48,6 +48,8 @@ type situation struct {
 	caughtUp func(node uint64) bool
 	// held reports whether a leaving node must stay until its clients have their replies.
 	held func(node uint64) bool
+	// listens reports whether a member that is gone must still receive the log, as a learner. It may be nil.
+	listens func(node uint64) bool
 	// moves is set if departing members must stay until all wanted nodes are voters, so that redundancy never drops.
 	moves bool
 	// preferred is the node that should lead, 0 for any.
@@ -61,7 +63,9 @@ func (s *situation) next() step {
 	arrived := !s.moves || complete
 	for _, m := range s.members {
 		if s.gone(m.node) && m.node != s.self && (!m.voter && !s.held(m.node) || !s.up(m.node) && (arrived || !m.voter)) && s.canRemove(m) {
-			return step{remove, m.node}
+			if st := s.dismiss(m); st.do != nothing {
+				return st
+			}
 		}
 	}
 	for _, node := range s.wanted {
@@ -79,13 +83,24 @@ func (s *situation) next() step {
 	}
 	for _, m := range s.members {
 		if m.voter && s.gone(m.node) && m.node != s.self && !s.held(m.node) && s.canRemove(m) {
-			return step{remove, m.node}
+			return s.dismiss(m)
 		}
 		if m.voter && slices.Contains(s.learners, m.node) && m.node != s.self && complete && s.canRemove(m) {
 			return step{demote, m.node}
 		}
 	}
 	return s.leadership()
+}
+
+// dismiss returns the step for a member that is gone.
+func (s *situation) dismiss(m member) step {
+	switch {
+	case s.listens == nil || !s.listens(m.node):
+		return step{remove, m.node}
+	case m.voter:
+		return step{demote, m.node}
+	}
+	return step{}
 }
 
 // leadership returns the step that moves leadership: away from a leader that leaves or becomes a learner, or to the

@@ -45,7 +45,7 @@ func (r *Report) Without(id string) (w Without) {
 		if ok, problems := r.hasQuorum(g, stay, stay); w.Remove == "" && !down && !ok {
 			w.Remove = "without " + r.Addr(id) + " there is no quorum: " + reason(problems, len(voters))
 			if len(stay) == 0 {
-				w.Remove = "it is the last node of the cluster"
+				w.Remove = r.lastVoter(g, id)
 			}
 		}
 	}
@@ -53,6 +53,15 @@ func (r *Report) Without(id string) (w Without) {
 		w.Restart = "" // no quorum includes it now, and a restart may be the remedy
 	}
 	return w
+}
+
+// lastVoter returns why the only voter of a group cannot be removed.
+func (r *Report) lastVoter(g *Leader, id string) string {
+	othersStay := slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.ID != id && n.State != "leaving" })
+	if g.Everywhere || g == &r.Meta || !othersStay {
+		return "it is the last node of the cluster"
+	}
+	return fmt.Sprintf("it has the only replica of partition %d; move that first, with millrace cluster place", g.Partition)
 }
 
 // hasQuorum reports whether a group with these voters could commit reliably with only the remaining
