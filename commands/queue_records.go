@@ -35,15 +35,22 @@ func recordUnanswered(c *Call, g *groups.Group, p groups.Pending) {
 	}
 }
 
-// recordDeletedConsumer calls recordUnanswered for the jobs that a consumer has presumably started.
-func recordDeletedConsumer(c *Call, g *groups.Group, consumer groups.ConsumerID) {
+// releaseDeletedConsumer releases the jobs of a consumer, and calls recordUnanswered for those whose attempts count.
+func releaseDeletedConsumer(c *Call, g *groups.Group, consumer groups.ConsumerID) (released int) {
+	released = g.PendingOf(consumer)
 	follows := g.Rules().Followers(consumer)
+	if first, exclusive := g.Rules().FirstInFlight(consumer); exclusive && c.Level >= feature.EndedAttempts {
+		g.Rules().AbandonRead(first) // this leaves the jobs that were delivered before ORDERBY was set
+		follows = func(streams.ID) bool { return false }
+	}
 	g.AscendOwner(consumer, streams.MinID, func(p groups.Pending) bool {
 		if !follows(p.ID) {
 			recordUnanswered(c, g, p)
 		}
 		return true
 	})
+	g.ReleaseConsumer(consumer)
+	return released
 }
 
 // expireRecords enforces HISTORY and HISTORYBYTES for the groups of a stream, and schedules the next pass.

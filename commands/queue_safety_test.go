@@ -390,6 +390,16 @@ func TestLevel5ConvertsOrderedGroups(t *testing.T) {
 	}
 }
 
+func TestDeletedJobIsNoLagAfterTheConversion(t *testing.T) {
+	m := queueWith(t, 4, "ORDERBY k", "aaab")
+	readAll(m, "c", ">")
+	m.expect(t, `XDEL jobs 3
+		XINFO GROUPS jobs => "pending", 4,`)
+	m.setLevel(feature.Newest)
+	runMaintenance(m.applier)
+	m.expect(t, `XQ.JOBS jobs g => "waiting", 1,`)
+}
+
 // The golden file is a DUMP of an upgraded group with a parked job. Never rewrite it.
 func TestGoldenDumpOfLevel5(t *testing.T) {
 	golden, err := os.ReadFile("../internal/state/keyspace/testdata/dump-5.golden")

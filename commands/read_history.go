@@ -98,5 +98,8 @@ func redeliver(c *Call, g *groups.Group, find *entryFinder, e groups.Pending, co
 		return
 	}
 	c.appendEntry(cur)
+	if c.Level >= feature.EndedAttempts {
+		g.ClearProgress(e.ID) // also if the attempt does not count
+	}
 	deliverEntry(c, g, e, e.Owner, c.Now, count)
 }

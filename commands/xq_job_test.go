@@ -265,6 +265,18 @@ var jobStories = []struct{ name, settings, lines string }{
 		J 1 => "error", "abandoned
 		J 2 => "waiting", "attempts", 0
 		J 4 => "waiting", "attempts", 0`},
+	{"a deleted exclusive consumer has started the jobs from before ORDERBY", "", `
+		ALL c
+		XQ.SET jobs GROUP g ACKWAIT 1000 ORDERBY k EXCLUSIVE
+		ALL c
+		XGROUP DELCONSUMER jobs g c => 4
+		J 2 => "retrying", "attempts", 1, "consumer", nil, "due", nil, "finished", nil, "error", "abandoned
+		J 4 => "waiting", "attempts", 0`},
+	{"a reread clears the progress even if it is no attempt", "EXCLUSIVE", `
+		ALL c
+		XQ.TOUCH jobs g c IDS 1 2 PROGRESS half => [1]
+		XREADGROUP GROUP g c STREAMS jobs 0
+		J 2 => "running", "attempts", 1, "consumer", "c", "due", nil, "finished", nil, "error", nil, "progress", nil`},
 	{"an aborted job blocks its value for ACKWAIT", "ORDERBY k DEADLETTER 1 {jobs}.dead", `
 		ALL c => (1-0 4-0)
 		XACK jobs g 4

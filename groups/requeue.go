@@ -27,10 +27,27 @@ func (st *Step) requeueNext() {
 	}
 	p := next.pending()
 	st.r.requeue.pass(p.ID)
-	if st.g.undelivered(p) {
-		st.Budget -= costPending
-		st.r.Requeue(p.ID)
+	if !st.g.undelivered(p) {
+		return
 	}
+	st.Budget -= costPending
+	if st.DropsDeleted && st.deleted(p.ID) {
+		st.g.Ack(p.ID)
+		return
+	}
+	st.r.Requeue(p.ID)
+}
+
+// deleted reports whether an entry is known to have been deleted.
+func (st *Step) deleted(id streams.ID) bool {
+	if st.Stream.MaxDeletedID().Less(id) || st.Stream.Lost(id, streams.PackEntries) {
+		return false
+	}
+	at := st.Host.Find(id)
+	if at != nil {
+		st.Budget -= at.PackedSize() / bytesFromDisk
+	}
+	return at == nil
 }
 
 // Requeue turns a pending entry into a new one: it counts as lag, and the last-delivered ID moves

@@ -41,6 +41,8 @@ type Step struct {
 	Records     bool  // a timeout becomes the error of its job
 	// DropsAborted is for canceled jobs that are still in the stream, because they were unreadable.
 	DropsAborted bool
+	// DropsDeleted is for pending entries that were deleted before RequeueUndelivered reaches them.
+	DropsDeleted bool
 	// MaxValues is the number of deliverable values at which ORDERBY stops looking ahead, or 0 for no limit.
 	MaxValues int
 

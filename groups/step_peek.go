@@ -84,6 +84,9 @@ func (st *Step) Prefetch(r *Rules, limit int64) {
 	if resort := r.ahead.resort; resort.running {
 		st.prefetchResorted(resort.from)
 	}
+	if r.requeue.running && !st.Stream.MaxDeletedID().Less(r.requeue.from) {
+		st.prefetchRows(&st.g.pel.byID, r.requeue.from, math.MaxInt64)
+	}
 	if st.g.AwaitsDeadLetters() {
 		st.g.ascendParked(func(id streams.ID) bool { return !st.Exhausted() && st.prefetchOne(id) })
 	}

@@ -103,6 +103,8 @@ const (
 	JobNames         = 7 // A schedule's name finds its unfinished job without HISTORY, and XQ.JOB has ORNEW.
 	DroppedResults   = 7 // XQ.ACK has DROPPED, and XQ.JOB reports it.
 	LateDeadLetters  = 7 // The dead letter of a job that was parked or held has its recorded error and attempts.
+	EndedAttempts    = 7 // A reread always clears a job's progress, and deleting a consumer records an error for each attempt that counts.
+	RequeueDeleted   = 7 // A pending entry that was deleted does not return to a group's lag.
 	Retry            = 7 // XQ.RETRY.
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 )
