@@ -38,6 +38,7 @@ func dropLost(c *Call, key []byte, from, to streams.ID) {
 	for _, h := range s.PacksBetween(from, to) {
 		if !h.FirstLive.Less(from) && !to.Less(h.LastLive) && c.packs.lost.covers(h.Target(), streams.PackEntries) {
 			s.DropPack(h.First)
+			forgetDeleted(c, s, h.First, h.Last)
 		}
 	}
 	if s.Len() == before {

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -125,13 +126,28 @@ func keepUp(c *Call, s *keyspace.StreamValue) {
 }
 
 // deleteFromStream deletes an entry from a stream and from the sub-queues of its groups, so that their lag stays exact.
-func deleteFromStream(s *keyspace.StreamValue, id streams.ID) bool {
+func deleteFromStream(c *Call, s *keyspace.StreamValue, id streams.ID) bool {
 	deleted := s.Delete(id)
 	s.JobsChanged(id, id)
-	if deleted && s.HasRules() {
-		for _, name := range s.RuleIndex().Sorting {
+	if deleted {
+		forgetDeleted(c, s, id, id)
+	}
+	return deleted
+}
+
+// forgetDeleted removes a range of deleted entries from the lookahead of each group. A group can have
+// one without sub-queues, after its rules have changed.
+func forgetDeleted(c *Call, s *keyspace.StreamValue, from, to streams.ID) {
+	if !s.HasRules() {
+		return
+	}
+	names := s.RuleIndex().All
+	if c.Level < feature.DeletedLag {
+		names = s.RuleIndex().Sorting
+	}
+	for _, name := range names {
+		for _, id := range s.Group([]byte(name)).Rules().Queued(from, to) {
 			s.GroupForWrite([]byte(name)).Rules().Forget(id)
 		}
 	}
-	return deleted
 }

@@ -33,7 +33,7 @@ func (h *stepHost) step(budget int) *groups.Step {
 	return &groups.Step{
 		Stream: h.q.s.Stream, Host: h, Now: h.c.Now, Began: h.c.LeaderSince, Budget: max(budget, minStepBudget),
 		Parks: h.c.Level >= feature.ParkedJobs, Records: h.c.Level >= feature.JobRecords, MaxValues: maxValuesOf(h.c, h.q.s),
-		DropsAborted: h.c.Level >= feature.LostJobs, DropsDeleted: h.c.Level >= feature.RequeueDeleted,
+		DropsAborted: h.c.Level >= feature.LostJobs, DropsDeleted: h.c.Level >= feature.DeletedLag,
 	}
 }
 

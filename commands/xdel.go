@@ -38,7 +38,7 @@ func runXDel(c *Call) error {
 	removed := int64(0)
 	if c.Applying {
 		for _, a := range c.Args[2:] {
-			if id, _ := streams.ParseID(a, 0); deleteFromStream(s, id) {
+			if id, _ := streams.ParseID(a, 0); deleteFromStream(c, s, id) {
 				removed++
 			}
 		}

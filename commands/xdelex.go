@@ -119,7 +119,7 @@ func deleteEntry(c *Call, s *keyspace.StreamValue, refs *streamRefs, policy refP
 		refs.drop(id) // even if the entry is no longer in the stream
 		refsDropped(c, c.Args[1], s)
 	}
-	if deleteFromStream(s, id) {
+	if deleteFromStream(c, s, id) {
 		return entryDeleted
 	}
 	return entryMissing

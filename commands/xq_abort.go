@@ -67,7 +67,7 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 			s.GroupForWrite([]byte(name)).Abort(id, c.Now)
 		}
 		if len(queues) > 0 {
-			deleted = !s.Lost(id, streams.PackIDs) && deleteFromStream(s, id) || deleted
+			deleted = !s.Lost(id, streams.PackIDs) && deleteFromStream(c, s, id) || deleted
 			c.SignalKey(k, c.Args[1]) // the job may have held back others
 		}
 		c.Out = wire.AppendInt(c.Out, int64(min(len(queues), 1)))

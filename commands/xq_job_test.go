@@ -277,6 +277,11 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.TOUCH jobs g c IDS 1 2 PROGRESS half => [1]
 		XREADGROUP GROUP g c STREAMS jobs 0
 		J 2 => "running", "attempts", 1, "consumer", "c", "due", nil, "finished", nil, "error", nil, "progress", nil`},
+	{"a job that was queued under earlier rules is not counted after its deletion", "ORDERBY k", `
+		ALL c => (1-0 4-0)
+		XQ.SET jobs GROUP g ACKWAIT 1000
+		XDEL jobs 3
+		XQ.JOBS jobs g => "waiting", 1,`},
 	{"an aborted job blocks its value for ACKWAIT", "ORDERBY k DEADLETTER 1 {jobs}.dead", `
 		ALL c => (1-0 4-0)
 		XACK jobs g 4

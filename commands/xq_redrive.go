@@ -109,7 +109,7 @@ func runXQRedrive(c *Call, o redrive) error {
 			break
 		}
 		if ok {
-			deleteFromStream(deadStream, l.at)
+			deleteFromStream(c, deadStream, l.at)
 			moved++
 		}
 	}

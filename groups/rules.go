@@ -138,6 +138,21 @@ func (r *Rules) Forget(id streams.ID) {
 	}
 }
 
+// Queued returns the entries of the lookahead in [from, to].
+func (r *Rules) Queued(from, to streams.ID) (ids []streams.ID) {
+	if r == nil || r.ahead.queued.rows == 0 {
+		return nil
+	}
+	r.ahead.queued.ascend(idKey(from), func(at *row) bool {
+		if to.Less(at.id(0)) {
+			return false
+		}
+		ids = append(ids, at.id(0))
+		return true
+	})
+	return ids
+}
+
 // Examined reports whether the group has looked ahead beyond an ID.
 func (r *Rules) Examined(id streams.ID) bool { return r != nil && id.Less(r.g.last) }
 

@@ -104,7 +104,7 @@ const (
 	DroppedResults   = 7 // XQ.ACK has DROPPED, and XQ.JOB reports it.
 	LateDeadLetters  = 7 // The dead letter of a job that was parked or held has its recorded error and attempts.
 	EndedAttempts    = 7 // A reread always clears a job's progress, and deleting a consumer records an error for each attempt that counts.
-	RequeueDeleted   = 7 // A pending entry that was deleted does not return to a group's lag.
+	DeletedLag       = 7 // A deleted entry never counts as lag, even if it was pending, or was queued under earlier rules.
 	Retry            = 7 // XQ.RETRY.
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 )
