@@ -105,15 +105,17 @@ func (f *Findings) readPacks(dir string) error {
 	for _, packErr := range errs {
 		f.Packs.Damage = append(f.Packs.Damage, packErr.Error())
 	}
-	err = tiered.Missing(missing)
+	err = tiered.DescribeMissing(missing)
 	switch {
-	case len(errs) == 0:
-		return err
-	case err != nil:
-		return fmt.Errorf("%w, and %w", errs[0], err)
+	case len(errs) == 0 && err == nil:
+		return nil
+	case err == nil:
+		err = errs[0]
+	case len(errs) > 0:
+		err = fmt.Errorf("%w, and %w", errs[0], err)
 	}
-	return fmt.Errorf("%w. Start the node, and run millrace drop-lost: it lists the entries that cannot be repaired, and offers to delete them. "+
-		"If the node does not start, restore a backup, or run millrace recover", errs[0])
+	return fmt.Errorf("%w. Put the files back if you can. Otherwise start the node, and run millrace drop-lost: it lists the entries that are "+
+		"still lost, and offers to delete them. If the node does not start, restore a backup, or run millrace recover", err)
 }
 
 // findReferenced returns the packs that snapshots reference but no file contains, and the numbers of the files that contain the other

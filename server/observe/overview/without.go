@@ -61,7 +61,10 @@ func (r *Report) lastVoter(g *Leader, id string) string {
 	if g.Everywhere || g == &r.Meta || !othersStay {
 		return "it is the last node of the cluster"
 	}
-	return fmt.Sprintf("it has the only replica of partition %d; move that first, with millrace cluster place", g.Partition)
+	if g.Moves != nil {
+		return fmt.Sprintf("it has the only complete replica of partition %d; retry when that has moved", g.Partition)
+	}
+	return fmt.Sprintf("it has the only replica of partition %d; move that with millrace cluster place, and retry when it has moved", g.Partition)
 }
 
 // hasQuorum reports whether a group with these voters could commit reliably with only the remaining

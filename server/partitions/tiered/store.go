@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -183,18 +184,23 @@ func (s *Store) adoptLost(missing []keyspace.NewPack) {
 	}
 }
 
-// Missing returns the error for packs that are in no file, or nil if all is empty.
+// Missing returns the error for packs that are in no file, with its remedy, or nil if all is empty.
 func Missing(all []keyspace.NewPack) error {
 	if len(all) == 0 {
 		return nil
 	}
-	others := ""
-	if len(all) > 1 {
-		others = fmt.Sprintf(", nor are %d more", len(all)-1)
+	return fmt.Errorf("%w; restore the files, a backup or the archive, or run millrace recover to create a new data directory without these entries",
+		DescribeMissing(all))
+}
+
+// DescribeMissing is like Missing, without the remedy.
+func DescribeMissing(all []keyspace.NewPack) error {
+	if len(all) == 0 {
+		return nil
 	}
-	return fmt.Errorf("%w: pack %v of stream %.200q in database %d is not in any file in directory %s%s; restore the files, a backup or the archive, or run "+
-		"millrace recover to create a new data directory without these entries",
-		ErrMissing, all[0].Number(), topic.NameOf(all[0].Of.Name), all[0].Of.DB, packs.DirName, others)
+	first := all[0]
+	return fmt.Errorf("%w: pack %v of stream %.200q in database %d is not in any file in directory %s (%s missing in all)",
+		ErrMissing, first.Number(), topic.NameOf(first.Of.Name), first.Of.DB, packs.DirName, display.Count(len(all), "pack is", "packs are"))
 }
 
 // Names lists the packs that a snapshot references.
