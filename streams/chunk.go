@@ -91,6 +91,22 @@ func (c *chunk) markDeleted(e entry, i int) {
 	c.deadBytes += c.sizeOf(e)
 }
 
+// markDeletedIn sets a tombstone on the live entries that have one of the ascending IDs, and returns their number.
+func (c *chunk) markDeletedIn(ids []ID) (n uint64) {
+	for i, off := 0, 0; off < len(c.buf) && len(ids) > 0; i++ {
+		e := c.entryAt(off)
+		off = e.end
+		for len(ids) > 0 && ids[0].Less(e.id) {
+			ids = ids[1:]
+		}
+		if len(ids) > 0 && ids[0] == e.id && !c.isDead(i) {
+			c.markDeleted(e, i)
+			n++
+		}
+	}
+	return n
+}
+
 // find returns the live entry with this ID and its position.
 func (c *chunk) find(id ID) (e entry, i int, ok bool) {
 	if id.Less(c.first) || c.last.Less(id) {

@@ -196,6 +196,23 @@ func (s *Stream) Delete(id ID) bool {
 // Drop is like Delete, for an entry that is trimmed: MaxDeletedID is unchanged.
 func (s *Stream) Drop(id ID) bool { return s.remove(id) }
 
+// DropAll is like Drop for IDs in ascending order, and modifies each chunk only once.
+func DropAll(s *Stream, ids []ID) {
+	for len(ids) > 0 {
+		c := s.chunkFor(ids[0])
+		if c == nil || c.last.Less(ids[0]) {
+			ids = ids[1:]
+			continue
+		}
+		last := c.last
+		s.modify(c, func(c *chunk) { s.length -= c.markDeletedIn(ids) })
+		for len(ids) > 0 && !last.Less(ids[0]) {
+			ids = ids[1:]
+		}
+	}
+	s.findFirst()
+}
+
 // remove removes an entry and changes no counter except the length.
 func (s *Stream) remove(id ID) bool {
 	c := s.chunkFor(id)
