@@ -190,7 +190,7 @@ func (c *Call) StreamForWrite(name []byte) (*keyspace.Key, *keyspace.StreamValue
 		return k, s, err
 	}
 	c.watch(s)
-	if s.HasRules() { // any change may leave entries to skip, to sort or to expire
+	if s.HasRules() || s.Index() != nil { // any change may leave entries to skip, sort, expire or compact
 		s.RequestMaintenance(nextRulesTick(c.Now))
 	}
 	return k, s, nil

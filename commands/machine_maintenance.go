@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Limits for the work of one log entry.
@@ -152,8 +153,8 @@ type streamMaintenance struct {
 }
 
 // maintainStreams applies the internal command "tend". For each stream it removes expired deduplication IDs (XADD IDMP), adds
-// the scheduled entries that are due, applies delivery rules, and trims old entries. Work that exceeds the limits for one log entry is
-// due again immediately.
+// the scheduled entries that are due, applies delivery rules, compacts, and trims old entries. Work that exceeds the limits for one log
+// entry is due again immediately.
 func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
 	t := &streamMaintenance{forget: maxForgotten, records: maxExpiredRecords, entries: maxScheduled, bytes: maxScheduledBytes, streams: len(args) / 2, crons: crons}
 	for ; len(args) >= 2; args = args[2:] {
@@ -194,6 +195,7 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	idle := dropIdle(c, name, s, t)
 	s.ClearMaintenanceRequest()
 	s.RequestMaintenance(maintainRules(c, name, s, t))
+	s.RequestMaintenance(maintainIndex(c, name, s, t))
 	retainEntries(c, name, s)
 	pruneNames(c, s, allowed-t.entries, t)
 	expireRecords(c, s, t)
@@ -230,9 +232,23 @@ func addScheduled(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue
 		if err != nil {
 			continue // the stream has exhausted its IDs
 		}
-		addEntry(c, name, k, s, id, slices.Clone(e.Fields), &trimOptions{})
-		recordName(c, s, e.Name, id)
+		recordName(c, s, e.Name, addOccurrence(c, name, k, s, e, id))
 		t.entries--
 		t.bytes -= bytesOf(e.Fields)
 	}
+}
+
+// addOccurrence adds the entry of a schedule under an ID. It returns that ID, or that of the open job
+// which absorbs the entry of a recurring schedule.
+func addOccurrence(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue, e *scheduled.Entry, id streams.ID) streams.ID {
+	var open streams.ID
+	var job newJob
+	if e.Cron != nil || e.Every > 0 {
+		open, job = checkUnique(c, name, s, e.Fields)
+	}
+	if !open.IsZero() {
+		return open
+	}
+	addEntry(c, name, k, s, id, slices.Clone(e.Fields), &trimOptions{}, job)
+	return id
 }

@@ -62,6 +62,7 @@ func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 func prefetchMaintenance(pr *Prefetcher, name []byte, streams int) {
 	s := pr.stream(name)
 	prefetchRules(pr, s, streams)
+	prefetchIndex(pr, s, streams)
 	if s != nil && s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
 		for _, t := range retentionTrims(s.Retention(), pr.now) {
 			pr.watched(s).LoadForTrim(t)

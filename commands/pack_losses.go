@@ -189,6 +189,20 @@ func untilLoss(c *Call, read func() error) (err error) {
 	return read()
 }
 
+// untilLoss calls a prefetch, and ends it where the function of the same name will end its command.
+func (pr *Prefetcher) untilLoss(prefetch func()) {
+	pr.aborts = pr.lost != nil
+	defer func() {
+		pr.aborts = false
+		switch v := recover().(type) {
+		case nil, lostPack:
+		default:
+			panic(v)
+		}
+	}()
+	prefetch()
+}
+
 // checkLosses returns an error if a prefetch meets a declared loss.
 func checkLosses(c *Call, prefetch func(*Prefetcher)) error {
 	c.packs.steps, c.packs.last = 0, nil // earlier reads depend on whether this replica builds a reply

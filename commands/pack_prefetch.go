@@ -56,6 +56,7 @@ type Prefetcher struct {
 	entries int   // entries read so far
 	probes  bool  // the pass is for NeedsLoad, so Load follows a miss
 	inStep  bool  // prefetchStep has begun
+	aborts  bool  // see untilLoss
 	tries   int   // blocks requested from the page cache so far
 	bytes   int64 // bytes of packs loaded so far that are not pinned
 }
@@ -93,6 +94,9 @@ func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool)
 	if pr.checks != nil {
 		(*packWatcher)(pr.checks).EntersPack(p, half, waits)
 		return
+	}
+	if pr.aborts {
+		pr.lost.abortAt(p, half)
 	}
 	if waits && pr.pin == nil && !pr.tryLoad(p, half) {
 		pr.missing = func() error {

@@ -161,7 +161,7 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 		return entryWaits
 	}
 	q.skipped += int(bytesOf(fields) >> 10)
-	addEntry(c, name, k, deadStream, id, append(fields, q.reportOf(c, p, q.Name(p.Owner), r)...), &trimOptions{})
+	addEntry(c, name, k, deadStream, id, append(fields, q.reportOf(c, p, q.Name(p.Owner), r)...), &trimOptions{}, newJob{})
 	if r.expired {
 		q.Tally().Expired++
 	}

@@ -30,13 +30,15 @@ const (
 var retainAll = keyspace.Retention{MaxLen: keyspace.Unlimited, MaxBytes: keyspace.Unlimited, MaxAge: keyspace.Unlimited}
 
 // parseRetention parses the stream options of XQ.SET. Without options, the stream retains all entries.
+// An option may lack one that it needs, because the stream may have that already.
 func parseRetention(args [][]byte) (*keyspace.Retention, error) {
 	if len(args) == 0 || len(args) == 1 && isPerShard(args) {
 		return nil, nil
 	}
 	keep, r := new(retainAll), optionReader{args: args}
 	given := r.readSettings(queueopts.Stream, keep)
-	if err := cmp.Or(r.err(), checkCombination(given)); err != nil {
+	independent := given.Where(func(o *queueopts.Option) bool { return o.Needs == nil })
+	if err := cmp.Or(r.err(), checkCombination(independent)); err != nil {
 		return nil, err
 	}
 	if keep.MaxLen == 0 && !keep.Acked {
@@ -77,7 +79,7 @@ func keepsEntry(k *keyspace.Key) bool {
 		return false
 	}
 	r := s.Retention()
-	return r == nil || r.Refuse == 0 && r.RefuseBytes == 0 && r.MaxBytes < 0 && r.MaxAge < 0
+	return r == nil || r.Refuse == 0 && r.RefuseBytes == 0 && r.MaxBytes < 0 && r.MaxAge < 0 && !r.Keys.Unique
 }
 
 // retentionTrims returns the trims that enforce the retention policy at time now.

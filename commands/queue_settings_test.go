@@ -102,7 +102,7 @@ func exampleOf(o *queueopts.Option) (needed, words []string) {
 		if v.Kind.IsNumber() {
 			words = append(words, fmt.Sprint(v.Min+1+int64(i)))
 		} else {
-			words = append(words, "{k}text")
+			words = append(words, "{k}"+o.Token)
 		}
 	}
 	return needed, words

@@ -98,6 +98,7 @@ func streamCommands() []*Command {
 		&xqCancel,
 		&xqInfo,
 		&xqJob,
+		&xqLatest,
 		&xqJobs,
 		&xqLayout,
 		&xqNack,

@@ -62,6 +62,9 @@ func (m *Machine) ReplayWithout(of keyspace.StreamName, s *keyspace.StreamValue,
 		})
 		return true
 	})
+	if x := s.Index(); x != nil && x.Unique && x.Stats(s.Stream).Keys > 0 {
+		d.derived = true // a missing job may have absorbed later entries
+	}
 	s.DropPack(h.First)
 }
 

@@ -7,11 +7,16 @@ import (
 
 // addEntry appends an entry to a stream, trims the stream, emits the events and wakes blocked commands. k and s are nil if the key is
 // missing, in which case addEntry creates the stream. It returns the stream.
-func addEntry(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue, id streams.ID, fields [][]byte, trim *trimOptions) *keyspace.StreamValue {
+func addEntry(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue, id streams.ID, fields [][]byte, trim *trimOptions, job newJob) *keyspace.StreamValue {
 	if s == nil {
 		s = c.DB.PutStream(name)
 	}
 	s.Append(id, fields, c.Limits)
+	if x := s.Index(); job.opens {
+		x.Open(job.key, id)
+	} else if x != nil {
+		x.Add(id, fields)
+	}
 	c.added++
 	c.Notify(EventStream, "xadd", name)
 	if trimsNow(s, trim) && trimStream(c, s, trim) > 0 {

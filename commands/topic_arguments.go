@@ -205,13 +205,13 @@ func checkTopicSettings(spec topic.Spec, args [][]byte) error {
 	perShard := slices.ContainsFunc(options, isPerShard)
 	for _, option := range options {
 		name := strings.ToUpper(string(option[0]))
-		sorts := name == "ORDERBY" || name == "FAIRBY"
+		needsKey := slices.Contains([]string{"ORDERBY", "FAIRBY", "UNIQUEBY", "COMPACTBY"}, name)
 		switch {
 		case name == "GROUPIDLE":
 			return errors.New("ERR GROUPIDLE is not supported on a topic: remove unused groups with XGROUP DESTROY")
-		case sorts && spec.Key == "":
+		case needsKey && spec.Key == "":
 			return fmt.Errorf("ERR %s needs a topic that was created with that field as its KEY", name)
-		case sorts && string(option[1]) != spec.Key:
+		case needsKey && string(option[1]) != spec.Key:
 			return Instead(fmt.Errorf("ERR %s on a topic must name its KEY, '%s'", name, spec.Key), option[1])
 		case anySetting.Find(name).PerShard && !perShard:
 			return fmt.Errorf("ERR %s applies to each of the topic's %d shards: give the limit for one shard, and add PERSHARD", name, spec.Shards)

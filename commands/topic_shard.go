@@ -165,7 +165,7 @@ func (config *shardConfig) applyTo(c *Call, key []byte, s *keyspace.StreamValue,
 	} else if s.Len() > 0 {
 		s.RequestMaintenance(nextRulesTick(c.Now))
 	}
-	s.SetRetention(config.retention)
+	changeRetention(c, s, config.retention)
 	s.SetIDMP(config.IDMP)
 	shard.Version, shard.MissingDeadLetters = config.Version, ""
 	s.SetShard(shard)
@@ -181,6 +181,7 @@ func (config *shardConfig) applyGroup(c *Call, key []byte, s *keyspace.StreamVal
 	}
 	g := s.GroupForWrite(name)
 	if config.Groups[i].Moved > s.Shard().Version {
+		s.CloseJobs(streams.MaxID)
 		g.SetLastID(settings.Start)
 		g.SetEntriesRead(unknownEntriesRead)
 		groupRulesChanged(c, key, s, g)

@@ -178,6 +178,14 @@ func runXAdd(c *Call, o addOptions) error {
 			return nil
 		}
 	}
+	var job newJob
+	if o.id.kind == addAuto {
+		var open streams.ID
+		if open, job = checkUnique(c, c.Args[1], s, fields); !open.IsZero() {
+			finishAdd(c, s, &o, pair, open)
+			return nil
+		}
+	}
 	if err := checkCapacity(s); err != nil && !c.gaps().overfills(c, c.Args[1]) {
 		return err
 	}
@@ -191,14 +199,19 @@ func runXAdd(c *Call, o addOptions) error {
 	if o.noEvict && s != nil && !(&redriveSpace{s: s}).reserve(fields) && !c.gaps().overfills(c, c.Args[1]) {
 		return errRedriveFull
 	}
-	s = addEntry(c, c.Args[1], k, s, id, fields, &o.trimOptions)
+	s = addEntry(c, c.Args[1], k, s, id, fields, &o.trimOptions, job)
+	finishAdd(c, s, &o, pair, id)
+	return nil
+}
+
+// finishAdd records the producer's pair with the ID of the entry that stands for it, and replies.
+func finishAdd(c *Call, s *keyspace.StreamValue, o *addOptions, pair idmp.Pair, id streams.ID) {
 	if o.idmp.given() {
 		recordProducer(c, s, pair, id)
 	}
 	if !c.DiscardReply { // skipping the reply saves an eighth of the time on other replicas and during replay
 		c.Out = appendID(c.Out, id)
 	}
-	return nil
 }
 
 func tooLarge(fields [][]byte) bool { return bytesOf(fields) > maxEntryBytes }

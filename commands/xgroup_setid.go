@@ -37,6 +37,7 @@ func runXGroupSetID(c *Call, o groupOptions) error {
 	} else if last, err = parseGroupSetID(c.Args[4]); err != nil {
 		return err
 	}
+	s.CloseJobs(streams.MaxID)
 	g.SetLastID(last)
 	g.SetEntriesRead(clampEntriesRead(c, s, o.entriesRead))
 	if g.Rules() != nil || g.Policy().Queue() {

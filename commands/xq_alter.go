@@ -102,15 +102,23 @@ func runXQAlter(c *Call, a alteration) error {
 	case s == nil:
 		return cmp.Or(a.checkWithoutTarget(c), ErrNoSuchKey)
 	case !setsGroup(c.Args):
-		options := a.applyTo(RetentionArgs(s.Retention()))
-		if err := checkZeroLimits(s.Retention(), options); err != nil && c.Level >= feature.ZeroLimits {
-			return err
-		}
-		return setRetention(c, options)
+		return a.alterRetention(c, s)
 	case s.Group(c.Args[3]) == nil:
 		return cmp.Or(a.checkWithoutTarget(c), noSuchGroup(c.Args[1], c.Args[3]))
 	}
 	return setPolicy(c, slices.Concat(c.Args[:a.first], a.applyTo(PolicyArgs(s.Group(c.Args[3]).Policy()))))
+}
+
+func (a *alteration) alterRetention(c *Call, s *keyspace.StreamValue) error {
+	options := a.applyTo(RetentionArgs(s.Retention()))
+	if err := checkZeroLimits(s.Retention(), options); err != nil && c.Level >= feature.ZeroLimits {
+		return err
+	}
+	r, err := parseCompleteRetention(options)
+	if err == nil {
+		storeRetention(c, s, r)
+	}
+	return err
 }
 
 // checkWithoutTarget validates the settings for a missing stream or group, so that a client can check
@@ -138,9 +146,13 @@ func (a *alteration) unsets(token string) bool {
 	return a.named[len(a.set):].Find(token) != nil
 }
 
-// applyTo returns the options of XQ.SET for the altered settings.
+// applyTo returns the options of XQ.SET for the altered settings. UNSET also ends the sticky options
+// that need the one it names.
 func (a *alteration) applyTo(current []string) [][]byte {
 	kept, _ := splitOptions(ArgsOf(current), a.known)
-	kept = slices.DeleteFunc(kept, func(option [][]byte) bool { return a.named.Find(string(option[0])) != nil })
+	kept = slices.DeleteFunc(kept, func(option [][]byte) bool {
+		o := a.known.Find(string(option[0]))
+		return slices.Contains(a.named, o) || o.Sticky && slices.ContainsFunc(o.Needs, a.unsets)
+	})
 	return slices.Concat(append(kept, a.set...)...)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -53,7 +54,7 @@ func runXQInfo(c *Call) error {
 			return noSuchGroup(c.Args[1], c.Args[2])
 		}
 	}
-	c.Out = wire.AppendMap(c.Out, c.Proto, 6)
+	c.Out = wire.AppendMap(c.Out, c.Proto, 6+indexFields*Yes(s.Index() != nil))
 	appendIntField(c, "length", int64(s.Len()))
 	appendIntField(c, "bytes", s.EntryBytes())
 	appendIntField(c, "scheduled", int64(s.Scheduled().Len()))
@@ -63,6 +64,9 @@ func runXQInfo(c *Call) error {
 	}
 	appendIntField(c, "next-scheduled", next)
 	appendTexts(c, "settings", shownSettings(s, RetentionArgs(s.Retention())))
+	if x := s.Index(); x != nil {
+		appendIndexFields(c, x.Stats(s.Stream))
+	}
 	appendField(c, "groups")
 	c.Out = wire.AppendArray(c.Out, shown)
 	if len(c.Args) == 3 {
@@ -74,6 +78,17 @@ func runXQInfo(c *Call) error {
 		return true
 	})
 	return nil
+}
+
+// indexFields is the number of fields that appendIndexFields appends.
+const indexFields = 5
+
+func appendIndexFields(c *Call, n keyed.Stats) {
+	appendIntField(c, "keys", n.Keys)
+	appendIntField(c, "tombstones", n.Tombstones)
+	appendIntField(c, "replaced", n.Replaced)
+	appendIntField(c, "unindexed", n.Unindexed)
+	appendIntField(c, "duplicates", n.Duplicates)
 }
 
 func appendTexts(c *Call, name string, texts []string) {

@@ -20,7 +20,7 @@ var xqRedrive = Parsed(Command{
 	Summary: "Moves dead letters back to their consumer group. Returns the ID to resume from (`0-0` at the end) and the number moved.",
 	Differences: "`COUNT` defaults to 100; the maximum is 1000. A job that was deleted from the stream regains its original ID if the stream has " +
 		"`ACKED`; otherwise it is appended as a new job. The call stops before retention would delete an unfinished job, and fails with " +
-		"`FULL` if it can move none.",
+		"`FULL` if it can move none. With `COMPACTBY`, a dead letter stays unless its entry is the latest of its key.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(N) with N the number of dead letters scanned, at most ten times COUNT.",
 	Level: 2,
 	Arguments: []Argument{
@@ -145,11 +145,14 @@ func (r *redrive) find(deadStream *keyspace.StreamValue, key, group []byte) (fou
 // redriveEntry makes a dead-lettered entry deliverable in its group again, as if it had never been delivered. An entry that is no
 // longer in the stream is added again: under its old ID if retention will keep it until the group acknowledges it, and otherwise as a
 // new entry. redriveEntry returns false if the stream has exhausted its IDs, the group would skip the new entry, or the job was
-// canceled.
+// canceled or replaced.
 func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space *redriveSpace) (bool, error) {
 	s, checks := space.s, c.Level >= feature.RedriveLimits
 	if wasCancelled(c, s, l.id) {
 		return false, nil
+	}
+	if replaced, err := isReplaced(s, l); replaced || err != nil {
+		return false, err
 	}
 	if c.Level >= feature.RedriveReinserts && !s.Has(l.id) && canReinsert(s, l.id) {
 		reinsert(c, k, s, l)
@@ -171,7 +174,7 @@ func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space
 		space.appendsRest = true // at their old positions, later dead letters would overtake this one
 	}
 	g.Rules().Exempt(id)
-	addEntry(c, c.Args[2], k, s, id, l.fields, &trimOptions{})
+	addEntry(c, c.Args[2], k, s, id, l.fields, &trimOptions{}, newJob{})
 	g.RecordRedrive(l.id, l.at, id)
 	if checks && (!g.LastID().Less(id) || g.Rules().Done(id)) { // the group was moved beyond the end of the stream
 		offerAgain(c, s, g, id)
@@ -194,6 +197,7 @@ func offerAgain(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID
 	if p, pending := g.Get(id); pending && !p.Parked() {
 		return
 	}
+	closeJob(s, id)
 	g.Ack(id)
 	g.Rules().Exempt(id)
 	enterEntry(c, s, g, id)

@@ -19,7 +19,10 @@ var xqRestore = Parsed(Command{
 		"`source`. `source` is deleted. On a topic, it fills the empty shard whose hash tag `source` has, which needs feature level 5.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the size of the value.",
 	Level: 4,
-	Forms: []Form{dumpForm("XQ.RESTORE of a stream of version 0.6.0", feature.JobRecords)},
+	Forms: []Form{
+		dumpForm("XQ.RESTORE of a stream of version 0.6.0", feature.JobRecords),
+		dumpForm("XQ.RESTORE of a stream of version 0.7.0", feature.KeyedStreams),
+	},
 	Arguments: []Argument{
 		KeyArgument, {Name: "source", Type: "key", KeySpec: 2}, {Name: "serialized-value", Type: "string"},
 		{Name: "replace", Type: "pure-token", Token: "REPLACE", Optional: true},

@@ -15,8 +15,8 @@ var xqSet = Command{
 	Name:    "xq.set",
 	Syntax:  "XQ.SET key [setting ...] [FORCE] | XQ.SET key GROUP group [setting ...]",
 	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
-	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off, except HISTORY and HISTORYBYTES; XQ.ALTER keeps them. [Queue " +
-		"settings](queue-settings.md) explains each option, and the [tables below](#queue-settings) list their syntax and ranges. " +
+	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off, except HISTORY, HISTORYBYTES, " +
+		"UNIQUEBY, COMPACTBY, COMPACTAFTER and TOMBSTONE; XQ.ALTER keeps all. [Queue settings](queue-settings.md) explains each option, and the [tables below](#queue-settings) list their syntax and ranges. " +
 		"The maximum of ACKWAIT, 30 days, also applies to DELAY in XQ.NACK. GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
 		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then deletes every entry.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
@@ -61,6 +61,15 @@ func CheckXQSet(args [][]byte) error {
 	return err
 }
 
+// CheckNewSettings is like CheckXQSet for a stream or group that has no settings yet.
+func CheckNewSettings(args [][]byte) error {
+	if setsGroup(args) {
+		return CheckXQSet(args)
+	}
+	_, err := parseCompleteRetention(args[2:])
+	return err
+}
+
 func setsRules(args [][]byte) bool { return settingsLevel(args) >= feature.Rules }
 
 // setsGroup reports whether an XQ.SET configures a consumer group rather than the stream.
@@ -87,7 +96,7 @@ func findQueueKeys(args [][]byte) []int {
 
 func runXQSet(c *Call) error {
 	if !setsGroup(c.Args) {
-		return setRetention(c, c.Args[2:])
+		return setRetention(c)
 	}
 	return setPolicy(c, c.Args)
 }
@@ -128,6 +137,7 @@ func setPolicy(c *Call, args [][]byte) error {
 }
 
 func applyPolicy(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, p groups.Policy) {
+	closeJobsForPolicy(c, s, g, &p)
 	if c.Level >= feature.UpgradedRules && (p.Ordered || awaitsUpgrade(c, g)) {
 		enableRules(c, g) // the old policy decides whether pending entries are converted
 	}
@@ -147,33 +157,46 @@ func applyPolicy(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, 
 	}
 }
 
-func setRetention(c *Call, options [][]byte) error {
-	r, err := parseRetention(options)
-	if err != nil {
+func setRetention(c *Call) error {
+	if _, err := parseRetention(c.Args[2:]); err != nil {
 		return err
 	}
 	_, s, err := c.streamToChange(c.Args[1])
 	if err != nil {
 		return err
 	}
+	var old *keyspace.Retention
+	if s != nil {
+		old = s.Retention()
+	}
+	r, err := retentionFor(old, c.Args[2:])
+	if err != nil {
+		return err
+	}
+	storeRetention(c, s, r)
+	return nil
+}
+
+// storeRetention ends an XQ.SET or XQ.ALTER for a stream. It creates the stream if s is nil.
+func storeRetention(c *Call, s *keyspace.StreamValue, r *keyspace.Retention) {
 	if c.Applying {
 		if s == nil {
 			s = c.DB.PutStream(c.Args[1])
 		}
-		s.SetRetention(r)
+		changeRetention(c, s, r)
 		s.RequestMaintenance(c.Now)
 	}
 	c.Out = wire.AppendSimple(c.Out, "OK")
-	return nil
 }
 
 func quietRetention(c *Call) bool {
 	s, known := c.quietStream(c.Args[1])
-	r, err := parseRetention(c.Args[2:])
-	if err != nil || !known || s == nil {
+	if !known || s == nil {
+		_, err := parseRetention(c.Args[2:])
 		return err != nil
 	}
-	return sameRetention(s.Retention(), r)
+	r, err := retentionFor(s.Retention(), c.Args[2:])
+	return err != nil || sameRetention(s.Retention(), r)
 }
 
 func sameRetention(a, b *keyspace.Retention) bool { return a == b || a != nil && b != nil && *a == *b }

@@ -147,3 +147,22 @@ func TestJobsAndDeadLettersAreFoundByTheirFields(t *testing.T) {
 		{"", 0, "dlq list q --limit 1", "k=b"},
 	})
 }
+
+func TestKeyedStreams(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"", 1, "stream get q a", "is not compacted"},
+		{"", 1, "stream create t --tombstone gone", "--tombstone needs --compact-by"},
+		{"", 1, "stream create t --key-field a --compact-by b", "same field as --key-field"},
+		{"", 1, "stream info t", "t"},
+		{"XQ.NACK q g c FAIL IDS 2 1-1 2-1", 0, "stream set q --compact-by k --compact-after 1h --yes", "Changed"},
+		{"", 0, "stream get q a", "3-1 k=a"},
+		{"", 0, "stream get q b --json", `"id": "2-1"`},
+		{"", 1, "stream get q \x1b", `has no entry with k="\x1b"`},
+		{"", 0, "stream info q", "keys 3 tombstones 0 replaced 1"},
+		{"", 1, "dlq redrive q -g g", "after redriving 1 dead letter: the server keeps others"},
+		{"", 1, "dlq redrive q -g g", "the latest for its value of k"},
+		{"", 1, "stream set q --unique-by k", "--unique-by cannot be combined with --compact-by"},
+		{"", 0, "stream set q --unique-by k --unset compact-by", "Changed"},
+		{"XADD q * k z; XADD q * k z", 0, "stream info q", "open jobs 1 duplicates 1"},
+	})
+}

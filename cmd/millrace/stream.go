@@ -15,9 +15,9 @@ import (
 )
 
 func newStream() *cobra.Command {
-	return parentCommand("stream", "List, create, configure, trim and delete streams",
-		newStreamList(), newStreamInfo(), newStreamCreate(), newStreamSet(), newStreamTrim(),
-		newStreamDelete())
+	return parentCommand("stream", "List, create, configure, query, trim and delete streams",
+		newStreamList(), newStreamInfo(), newStreamCreate(), newStreamSet(), newStreamGet(),
+		newStreamTrim(), newStreamDelete())
 }
 
 func newStreamList() *cobra.Command {
@@ -62,6 +62,13 @@ func newStreamSet() *cobra.Command {
 		}
 		return a.SetStream(ctx, args[0], change)
 	}, settings.FlagGroup)
+}
+
+func newStreamGet() *cobra.Command {
+	c := newClientCommand("get stream value", "Show the latest entry for a key of a compacted stream", "  millrace stream get prices sku-17")
+	return c.prints(admin.Latest{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		return a.Latest(ctx, args[0], args[1])
+	})
 }
 
 func newStreamTrim() *cobra.Command {

@@ -44,6 +44,8 @@ var describedCalls = []struct{ operation, query, body string }{
 	{"POST /v1/streams/{stream}/jobs/{id}/cancel", "", ""},
 	{"POST /v1/streams/{stream}/retention", "", `{"retention": {"max_length": 100}}`},
 	{"GET /v1/streams/{stream}/retention", "", ""},
+	{"POST /v1/streams/{stream}/retention", "", `{"retention": {"compact_by": "k"}}`},
+	{"GET /v1/streams/{stream}/latest", "?value=a", ""},
 	{"PUT /v1/streams/{stream}/schedules/{name}", "", `{"every_ms": 3600000, "fields": {"f": "v"}}`},
 	{"GET /v1/streams/{stream}/schedules", "", ""},
 	{"DELETE /v1/streams/{stream}/schedules/{name}", "", ""},

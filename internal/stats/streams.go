@@ -1,6 +1,7 @@
 package stats
 
 import (
+	"cmp"
 	"encoding/json"
 	"math"
 	"strconv"
@@ -42,10 +43,28 @@ type Stream struct {
 	Groups      int
 	Shown       []Group // the first groups by name; if the list is truncated, late groups come first
 	Topic       *Topic  `json:",omitzero"` // nil for a plain stream
+	Keys        *Keys   `json:",omitzero"` // nil without UNIQUEBY and COMPACTBY
 
 	// Late and Rank determine the sort order: late streams first, then by descending rank.
 	Late bool
 	Rank uint64
+}
+
+// Keys describes the index of a stream with UNIQUEBY or COMPACTBY, as XQ.INFO does.
+type Keys struct {
+	Keys       int64 `json:"keys"`
+	Tombstones int64 `json:"tombstones"`
+	Replaced   int64 `json:"replaced"`
+	Unindexed  int64 `json:"unindexed"`
+	Duplicates int64 `json:"duplicates"`
+}
+
+// plus returns the sum for two shards. Either may be nil.
+func (k *Keys) plus(o *Keys) *Keys {
+	if k == nil || o == nil {
+		return cmp.Or(k, o)
+	}
+	return &Keys{k.Keys + o.Keys, k.Tombstones + o.Tombstones, k.Replaced + o.Replaced, k.Unindexed + o.Unindexed, k.Duplicates + o.Duplicates}
 }
 
 // FullName returns the database and name of the stream.

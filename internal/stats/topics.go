@@ -94,6 +94,7 @@ func (s *Stream) addShards(o *Stream) {
 	s.OnDisk += o.OnDisk
 	s.BytesOnDisk += o.BytesOnDisk
 	s.Scheduled += o.Scheduled
+	s.Keys = s.Keys.plus(o.Keys)
 	s.First = min(cmp.Or(s.First, o.First), cmp.Or(o.First, s.First))
 	s.Last = max(s.Last, o.Last)
 	s.LastOnDisk = max(s.LastOnDisk, o.LastOnDisk)

@@ -19,6 +19,10 @@ type GroupWarning struct {
 	// RetentionBlockedBy is the option that keeps the stream's retention from deleting anything: ACKED, REFUSE or REFUSEBYTES.
 	// Such a warning needs no group either.
 	RetentionBlockedBy string `json:"retention_blocked_by,omitempty"`
+	// HoldsCompaction is set if the group has not acknowledged an entry that is old enough to be compacted.
+	HoldsCompaction bool `json:"holds_compaction,omitempty"`
+	// DisablesUnique is set if the group filters on another field than that of UNIQUEBY.
+	DisablesUnique bool `json:"disables_unique,omitempty"`
 }
 
 // MergeGroupWarnings sorts the warnings in place, and adds up those of a topic's shards.
@@ -28,6 +32,8 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 	}, func(to, from *GroupWarning) {
 		to.Parked += from.Parked
 		to.Outdated = to.Outdated || from.Outdated
+		to.HoldsCompaction = to.HoldsCompaction || from.HoldsCompaction
+		to.DisablesUnique = to.DisablesUnique || from.DisablesUnique
 		to.ZeroLimits = cmp.Or(to.ZeroLimits, from.ZeroLimits)
 		to.RetentionBlockedBy = cmp.Or(to.RetentionBlockedBy, from.RetentionBlockedBy)
 	})

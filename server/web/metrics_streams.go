@@ -12,6 +12,7 @@ import (
 func (p *page) streams(f *stats.Streams) {
 	var streams []labeled[stats.Stream]
 	var topics []labeled[stats.Topic]
+	var keyed []labeled[stats.Keys]
 	var groups []labeled[stats.Group]
 	var blocked []labeled[stats.Group]
 	var settings []labeled[float64]
@@ -26,6 +27,9 @@ func (p *page) streams(f *stats.Streams) {
 			continue
 		}
 		streams = append(streams, labeled[stats.Stream]{ofStream, s})
+		if s.Keys != nil {
+			keyed = append(keyed, labeled[stats.Keys]{ofStream, s.Keys})
+		}
 		for j := range s.Shown {
 			g := &s.Shown[j]
 			ofGroup := ofStream + "," + labels("group", g.Name)
@@ -42,6 +46,7 @@ func (p *page) streams(f *stats.Streams) {
 	}
 	writeMetrics(p, ofAllStreams, []labeled[stats.Streams]{{"", f}})
 	writeMetrics(p, ofStreams, streams)
+	writeMetrics(p, ofKeyedStreams, keyed)
 	writeMetrics(p, ofTopics, topics)
 	writeMetrics(p, ofGroups, groups)
 	writeMetrics(p, ofBlockedGroups, blocked)
@@ -81,6 +86,13 @@ var ofStreams = []metric[stats.Stream]{
 	{"redis_stream_first_entry_id", "Unix time of the first entry, in milliseconds.", gauge, func(s *stats.Stream) float64 { return float64(s.First) }},
 	{"redis_stream_last_entry_id", "Unix time of the last entry, in milliseconds.", gauge, func(s *stats.Stream) float64 { return float64(s.Last) }},
 	{"redis_stream_groups", "Consumer groups of the stream.", gauge, func(s *stats.Stream) float64 { return float64(s.Groups) }},
+}
+
+var ofKeyedStreams = []metric[stats.Keys]{
+	{"millrace_stream_keys", "Keys that have a value with COMPACTBY, or open jobs with UNIQUEBY.", gauge, func(k *stats.Keys) float64 { return float64(k.Keys) }},
+	{"millrace_stream_replaced_entries", "Entries that a later one has replaced, and that wait for compaction.", gauge, func(k *stats.Keys) float64 { return float64(k.Replaced) }},
+	{"millrace_stream_unindexed_entries", "Entries that are still to be indexed after a change of COMPACTBY or TOMBSTONE.", gauge, func(k *stats.Keys) float64 { return float64(k.Unindexed) }},
+	{"millrace_stream_duplicates_total", "Entries that UNIQUEBY has not added, because their job was open.", counter, func(k *stats.Keys) float64 { return float64(k.Duplicates) }},
 }
 
 var ofTopics = []metric[stats.Topic]{

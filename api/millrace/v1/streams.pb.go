@@ -534,6 +534,113 @@ func (x *ReadResponse) GetNext() string {
 	return ""
 }
 
+type GetLatestRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	// The value to look up.
+	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	// The value, if it is not valid UTF-8. In that case, value must be empty.
+	RawValue      []byte `protobuf:"bytes,3,opt,name=raw_value,json=rawValue,proto3" json:"raw_value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetLatestRequest) Reset() {
+	*x = GetLatestRequest{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetLatestRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetLatestRequest) ProtoMessage() {}
+
+func (x *GetLatestRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetLatestRequest.ProtoReflect.Descriptor instead.
+func (*GetLatestRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GetLatestRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *GetLatestRequest) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *GetLatestRequest) GetRawValue() []byte {
+	if x != nil {
+		return x.RawValue
+	}
+	return nil
+}
+
+type GetLatestResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Absent if the value has no entry, or if its latest entry is a tombstone.
+	Entry         *Entry `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetLatestResponse) Reset() {
+	*x = GetLatestResponse{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetLatestResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetLatestResponse) ProtoMessage() {}
+
+func (x *GetLatestResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetLatestResponse.ProtoReflect.Descriptor instead.
+func (*GetLatestResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *GetLatestResponse) GetEntry() *Entry {
+	if x != nil {
+		return x.Entry
+	}
+	return nil
+}
+
 type FollowRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
@@ -554,7 +661,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[8]
+	mi := &file_millrace_v1_streams_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -566,7 +673,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[8]
+	mi := &file_millrace_v1_streams_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -579,7 +686,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FollowRequest) GetStream() string {
@@ -633,7 +740,7 @@ type FollowResponse struct {
 
 func (x *FollowResponse) Reset() {
 	*x = FollowResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[9]
+	mi := &file_millrace_v1_streams_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +752,7 @@ func (x *FollowResponse) String() string {
 func (*FollowResponse) ProtoMessage() {}
 
 func (x *FollowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[9]
+	mi := &file_millrace_v1_streams_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +765,7 @@ func (x *FollowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowResponse.ProtoReflect.Descriptor instead.
 func (*FollowResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FollowResponse) GetEntries() []*Entry {
@@ -703,7 +810,7 @@ type ListStreamsRequest struct {
 
 func (x *ListStreamsRequest) Reset() {
 	*x = ListStreamsRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[10]
+	mi := &file_millrace_v1_streams_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -715,7 +822,7 @@ func (x *ListStreamsRequest) String() string {
 func (*ListStreamsRequest) ProtoMessage() {}
 
 func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[10]
+	mi := &file_millrace_v1_streams_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -728,7 +835,7 @@ func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ListStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListStreamsRequest) GetPattern() string {
@@ -763,7 +870,7 @@ type ListStreamsResponse struct {
 
 func (x *ListStreamsResponse) Reset() {
 	*x = ListStreamsResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[11]
+	mi := &file_millrace_v1_streams_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -775,7 +882,7 @@ func (x *ListStreamsResponse) String() string {
 func (*ListStreamsResponse) ProtoMessage() {}
 
 func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[11]
+	mi := &file_millrace_v1_streams_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -788,7 +895,7 @@ func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ListStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListStreamsResponse) GetStreams() []*StreamSummary {
@@ -816,7 +923,7 @@ type StreamSummary struct {
 
 func (x *StreamSummary) Reset() {
 	*x = StreamSummary{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[12]
+	mi := &file_millrace_v1_streams_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +935,7 @@ func (x *StreamSummary) String() string {
 func (*StreamSummary) ProtoMessage() {}
 
 func (x *StreamSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[12]
+	mi := &file_millrace_v1_streams_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +948,7 @@ func (x *StreamSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamSummary.ProtoReflect.Descriptor instead.
 func (*StreamSummary) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StreamSummary) GetStream() string {
@@ -874,7 +981,7 @@ type StreamInfoRequest struct {
 
 func (x *StreamInfoRequest) Reset() {
 	*x = StreamInfoRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[13]
+	mi := &file_millrace_v1_streams_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -886,7 +993,7 @@ func (x *StreamInfoRequest) String() string {
 func (*StreamInfoRequest) ProtoMessage() {}
 
 func (x *StreamInfoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[13]
+	mi := &file_millrace_v1_streams_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -899,7 +1006,7 @@ func (x *StreamInfoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamInfoRequest.ProtoReflect.Descriptor instead.
 func (*StreamInfoRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *StreamInfoRequest) GetStream() string {
@@ -930,7 +1037,7 @@ type StreamInfo struct {
 
 func (x *StreamInfo) Reset() {
 	*x = StreamInfo{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[14]
+	mi := &file_millrace_v1_streams_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +1049,7 @@ func (x *StreamInfo) String() string {
 func (*StreamInfo) ProtoMessage() {}
 
 func (x *StreamInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[14]
+	mi := &file_millrace_v1_streams_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,7 +1062,7 @@ func (x *StreamInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamInfo.ProtoReflect.Descriptor instead.
 func (*StreamInfo) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *StreamInfo) GetLength() int64 {
@@ -1029,7 +1136,7 @@ type TrimRequest struct {
 
 func (x *TrimRequest) Reset() {
 	*x = TrimRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[15]
+	mi := &file_millrace_v1_streams_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1041,7 +1148,7 @@ func (x *TrimRequest) String() string {
 func (*TrimRequest) ProtoMessage() {}
 
 func (x *TrimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[15]
+	mi := &file_millrace_v1_streams_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1161,7 @@ func (x *TrimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrimRequest.ProtoReflect.Descriptor instead.
 func (*TrimRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TrimRequest) GetStream() string {
@@ -1094,7 +1201,7 @@ type TrimResponse struct {
 
 func (x *TrimResponse) Reset() {
 	*x = TrimResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[16]
+	mi := &file_millrace_v1_streams_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1213,7 @@ func (x *TrimResponse) String() string {
 func (*TrimResponse) ProtoMessage() {}
 
 func (x *TrimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[16]
+	mi := &file_millrace_v1_streams_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1226,7 @@ func (x *TrimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrimResponse.ProtoReflect.Descriptor instead.
 func (*TrimResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TrimResponse) GetDeleted() int64 {
@@ -1139,7 +1246,7 @@ type DeleteEntriesRequest struct {
 
 func (x *DeleteEntriesRequest) Reset() {
 	*x = DeleteEntriesRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[17]
+	mi := &file_millrace_v1_streams_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1258,7 @@ func (x *DeleteEntriesRequest) String() string {
 func (*DeleteEntriesRequest) ProtoMessage() {}
 
 func (x *DeleteEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[17]
+	mi := &file_millrace_v1_streams_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1271,7 @@ func (x *DeleteEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteEntriesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeleteEntriesRequest) GetStream() string {
@@ -1190,7 +1297,7 @@ type DeleteEntriesResponse struct {
 
 func (x *DeleteEntriesResponse) Reset() {
 	*x = DeleteEntriesResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[18]
+	mi := &file_millrace_v1_streams_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1309,7 @@ func (x *DeleteEntriesResponse) String() string {
 func (*DeleteEntriesResponse) ProtoMessage() {}
 
 func (x *DeleteEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[18]
+	mi := &file_millrace_v1_streams_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1322,7 @@ func (x *DeleteEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteEntriesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DeleteEntriesResponse) GetDeleted() int64 {
@@ -1234,7 +1341,7 @@ type DeleteStreamRequest struct {
 
 func (x *DeleteStreamRequest) Reset() {
 	*x = DeleteStreamRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[19]
+	mi := &file_millrace_v1_streams_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1246,7 +1353,7 @@ func (x *DeleteStreamRequest) String() string {
 func (*DeleteStreamRequest) ProtoMessage() {}
 
 func (x *DeleteStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[19]
+	mi := &file_millrace_v1_streams_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1259,7 +1366,7 @@ func (x *DeleteStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStreamRequest.ProtoReflect.Descriptor instead.
 func (*DeleteStreamRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeleteStreamRequest) GetStream() string {
@@ -1278,7 +1385,7 @@ type DeleteStreamResponse struct {
 
 func (x *DeleteStreamResponse) Reset() {
 	*x = DeleteStreamResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[20]
+	mi := &file_millrace_v1_streams_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1397,7 @@ func (x *DeleteStreamResponse) String() string {
 func (*DeleteStreamResponse) ProtoMessage() {}
 
 func (x *DeleteStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[20]
+	mi := &file_millrace_v1_streams_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1410,7 @@ func (x *DeleteStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStreamResponse.ProtoReflect.Descriptor instead.
 func (*DeleteStreamResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteStreamResponse) GetDeleted() bool {
@@ -1326,7 +1433,7 @@ type CreateTopicRequest struct {
 
 func (x *CreateTopicRequest) Reset() {
 	*x = CreateTopicRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[21]
+	mi := &file_millrace_v1_streams_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1338,7 +1445,7 @@ func (x *CreateTopicRequest) String() string {
 func (*CreateTopicRequest) ProtoMessage() {}
 
 func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[21]
+	mi := &file_millrace_v1_streams_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1351,7 +1458,7 @@ func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTopicRequest.ProtoReflect.Descriptor instead.
 func (*CreateTopicRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CreateTopicRequest) GetStream() string {
@@ -1383,7 +1490,7 @@ type CreateTopicResponse struct {
 
 func (x *CreateTopicResponse) Reset() {
 	*x = CreateTopicResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[22]
+	mi := &file_millrace_v1_streams_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1395,7 +1502,7 @@ func (x *CreateTopicResponse) String() string {
 func (*CreateTopicResponse) ProtoMessage() {}
 
 func (x *CreateTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[22]
+	mi := &file_millrace_v1_streams_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1408,7 +1515,7 @@ func (x *CreateTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTopicResponse.ProtoReflect.Descriptor instead.
 func (*CreateTopicResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{22}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{24}
 }
 
 type ListShardsRequest struct {
@@ -1422,7 +1529,7 @@ type ListShardsRequest struct {
 
 func (x *ListShardsRequest) Reset() {
 	*x = ListShardsRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[23]
+	mi := &file_millrace_v1_streams_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1541,7 @@ func (x *ListShardsRequest) String() string {
 func (*ListShardsRequest) ProtoMessage() {}
 
 func (x *ListShardsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[23]
+	mi := &file_millrace_v1_streams_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1554,7 @@ func (x *ListShardsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListShardsRequest.ProtoReflect.Descriptor instead.
 func (*ListShardsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{23}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListShardsRequest) GetStream() string {
@@ -1473,7 +1580,7 @@ type ListShardsResponse struct {
 
 func (x *ListShardsResponse) Reset() {
 	*x = ListShardsResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[24]
+	mi := &file_millrace_v1_streams_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1485,7 +1592,7 @@ func (x *ListShardsResponse) String() string {
 func (*ListShardsResponse) ProtoMessage() {}
 
 func (x *ListShardsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[24]
+	mi := &file_millrace_v1_streams_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1498,7 +1605,7 @@ func (x *ListShardsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListShardsResponse.ProtoReflect.Descriptor instead.
 func (*ListShardsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{24}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListShardsResponse) GetShards() []*Shard {
@@ -1523,7 +1630,7 @@ type Shard struct {
 
 func (x *Shard) Reset() {
 	*x = Shard{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[25]
+	mi := &file_millrace_v1_streams_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1535,7 +1642,7 @@ func (x *Shard) String() string {
 func (*Shard) ProtoMessage() {}
 
 func (x *Shard) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[25]
+	mi := &file_millrace_v1_streams_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1548,7 +1655,7 @@ func (x *Shard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shard.ProtoReflect.Descriptor instead.
 func (*Shard) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{25}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Shard) GetShard() int32 {
@@ -1599,14 +1706,22 @@ type Retention struct {
 	RefuseLength *int64 `protobuf:"varint,5,opt,name=refuse_length,json=refuseLength,proto3,oneof" json:"refuse_length,omitempty"`
 	RefuseBytes  *int64 `protobuf:"varint,6,opt,name=refuse_bytes,json=refuseBytes,proto3,oneof" json:"refuse_bytes,omitempty"`
 	// Confirms that refuse_length and refuse_bytes apply to each shard of a topic.
-	PerShard      *bool `protobuf:"varint,7,opt,name=per_shard,json=perShard,proto3,oneof" json:"per_shard,omitempty"`
+	PerShard *bool `protobuf:"varint,7,opt,name=per_shard,json=perShard,proto3,oneof" json:"per_shard,omitempty"`
+	// The name of a field. An append adds nothing while a job with the same value waits, and returns that job's ID.
+	UniqueBy *string `protobuf:"bytes,8,opt,name=unique_by,json=uniqueBy,proto3,oneof" json:"unique_by,omitempty"`
+	// The name of a field. Only the latest entry for each of its values is kept. It excludes unique_by.
+	CompactBy *string `protobuf:"bytes,9,opt,name=compact_by,json=compactBy,proto3,oneof" json:"compact_by,omitempty"`
+	// With compact_by, the age below which no entry is compacted. Default: 10 minutes.
+	CompactAfterMs *int64 `protobuf:"varint,10,opt,name=compact_after_ms,json=compactAfterMs,proto3,oneof" json:"compact_after_ms,omitempty"`
+	// With compact_by, the name of a field that marks an entry's key as deleted.
+	Tombstone     *string `protobuf:"bytes,11,opt,name=tombstone,proto3,oneof" json:"tombstone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[26]
+	mi := &file_millrace_v1_streams_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1618,7 +1733,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[26]
+	mi := &file_millrace_v1_streams_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1631,7 +1746,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{26}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Retention) GetMaxLength() int64 {
@@ -1683,6 +1798,34 @@ func (x *Retention) GetPerShard() bool {
 	return false
 }
 
+func (x *Retention) GetUniqueBy() string {
+	if x != nil && x.UniqueBy != nil {
+		return *x.UniqueBy
+	}
+	return ""
+}
+
+func (x *Retention) GetCompactBy() string {
+	if x != nil && x.CompactBy != nil {
+		return *x.CompactBy
+	}
+	return ""
+}
+
+func (x *Retention) GetCompactAfterMs() int64 {
+	if x != nil && x.CompactAfterMs != nil {
+		return *x.CompactAfterMs
+	}
+	return 0
+}
+
+func (x *Retention) GetTombstone() string {
+	if x != nil && x.Tombstone != nil {
+		return *x.Tombstone
+	}
+	return ""
+}
+
 type GetRetentionRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
@@ -1692,7 +1835,7 @@ type GetRetentionRequest struct {
 
 func (x *GetRetentionRequest) Reset() {
 	*x = GetRetentionRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[27]
+	mi := &file_millrace_v1_streams_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1704,7 +1847,7 @@ func (x *GetRetentionRequest) String() string {
 func (*GetRetentionRequest) ProtoMessage() {}
 
 func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[27]
+	mi := &file_millrace_v1_streams_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1717,7 +1860,7 @@ func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{27}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetRetentionRequest) GetStream() string {
@@ -1740,7 +1883,7 @@ type UpdateRetentionRequest struct {
 
 func (x *UpdateRetentionRequest) Reset() {
 	*x = UpdateRetentionRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[28]
+	mi := &file_millrace_v1_streams_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1752,7 +1895,7 @@ func (x *UpdateRetentionRequest) String() string {
 func (*UpdateRetentionRequest) ProtoMessage() {}
 
 func (x *UpdateRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[28]
+	mi := &file_millrace_v1_streams_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1765,7 +1908,7 @@ func (x *UpdateRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRetentionRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{28}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UpdateRetentionRequest) GetStream() string {
@@ -1797,7 +1940,7 @@ type UpdateRetentionResponse struct {
 
 func (x *UpdateRetentionResponse) Reset() {
 	*x = UpdateRetentionResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[29]
+	mi := &file_millrace_v1_streams_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1952,7 @@ func (x *UpdateRetentionResponse) String() string {
 func (*UpdateRetentionResponse) ProtoMessage() {}
 
 func (x *UpdateRetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[29]
+	mi := &file_millrace_v1_streams_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1965,7 @@ func (x *UpdateRetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRetentionResponse.ProtoReflect.Descriptor instead.
 func (*UpdateRetentionResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{29}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{31}
 }
 
 type CreateScheduleRequest struct {
@@ -1852,7 +1995,7 @@ type CreateScheduleRequest struct {
 
 func (x *CreateScheduleRequest) Reset() {
 	*x = CreateScheduleRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[30]
+	mi := &file_millrace_v1_streams_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +2007,7 @@ func (x *CreateScheduleRequest) String() string {
 func (*CreateScheduleRequest) ProtoMessage() {}
 
 func (x *CreateScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[30]
+	mi := &file_millrace_v1_streams_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +2020,7 @@ func (x *CreateScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScheduleRequest.ProtoReflect.Descriptor instead.
 func (*CreateScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{30}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CreateScheduleRequest) GetStream() string {
@@ -1960,7 +2103,7 @@ type CreateScheduleResponse struct {
 
 func (x *CreateScheduleResponse) Reset() {
 	*x = CreateScheduleResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[31]
+	mi := &file_millrace_v1_streams_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +2115,7 @@ func (x *CreateScheduleResponse) String() string {
 func (*CreateScheduleResponse) ProtoMessage() {}
 
 func (x *CreateScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[31]
+	mi := &file_millrace_v1_streams_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2128,7 @@ func (x *CreateScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScheduleResponse.ProtoReflect.Descriptor instead.
 func (*CreateScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{31}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CreateScheduleResponse) GetCreated() bool {
@@ -2008,7 +2151,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[32]
+	mi := &file_millrace_v1_streams_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2020,7 +2163,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[32]
+	mi := &file_millrace_v1_streams_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2033,7 +2176,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{32}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListSchedulesRequest) GetStream() string {
@@ -2068,7 +2211,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[33]
+	mi := &file_millrace_v1_streams_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2223,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[33]
+	mi := &file_millrace_v1_streams_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2236,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{33}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*Schedule {
@@ -2127,7 +2270,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[34]
+	mi := &file_millrace_v1_streams_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2282,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[34]
+	mi := &file_millrace_v1_streams_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2295,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{34}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Schedule) GetName() string {
@@ -2207,7 +2350,7 @@ type CancelScheduleRequest struct {
 
 func (x *CancelScheduleRequest) Reset() {
 	*x = CancelScheduleRequest{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[35]
+	mi := &file_millrace_v1_streams_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2219,7 +2362,7 @@ func (x *CancelScheduleRequest) String() string {
 func (*CancelScheduleRequest) ProtoMessage() {}
 
 func (x *CancelScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[35]
+	mi := &file_millrace_v1_streams_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2232,7 +2375,7 @@ func (x *CancelScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelScheduleRequest.ProtoReflect.Descriptor instead.
 func (*CancelScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{35}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CancelScheduleRequest) GetStream() string {
@@ -2259,7 +2402,7 @@ type CancelScheduleResponse struct {
 
 func (x *CancelScheduleResponse) Reset() {
 	*x = CancelScheduleResponse{}
-	mi := &file_millrace_v1_streams_proto_msgTypes[36]
+	mi := &file_millrace_v1_streams_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2271,7 +2414,7 @@ func (x *CancelScheduleResponse) String() string {
 func (*CancelScheduleResponse) ProtoMessage() {}
 
 func (x *CancelScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_streams_proto_msgTypes[36]
+	mi := &file_millrace_v1_streams_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2284,7 +2427,7 @@ func (x *CancelScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelScheduleResponse.ProtoReflect.Descriptor instead.
 func (*CancelScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{36}
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CancelScheduleResponse) GetCanceled() bool {
@@ -2334,7 +2477,13 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x06filter\x18\x06 \x03(\tR\x06filter\"P\n" +
 	"\fReadResponse\x12,\n" +
 	"\aentries\x18\x01 \x03(\v2\x12.millrace.v1.EntryR\aentries\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\x96\x01\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"]\n" +
+	"\x10GetLatestRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\x12\x1b\n" +
+	"\traw_value\x18\x03 \x01(\fR\brawValue\"=\n" +
+	"\x11GetLatestResponse\x12(\n" +
+	"\x05entry\x18\x01 \x01(\v2\x12.millrace.v1.EntryR\x05entry\"\x96\x01\n" +
 	"\rFollowRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x16\n" +
@@ -2402,7 +2551,7 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x04slot\x18\x02 \x01(\x05R\x04slot\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\tR\x03tag\x12\x1c\n" +
 	"\tpartition\x18\x04 \x01(\x05R\tpartition\x12\x16\n" +
-	"\x06length\x18\x05 \x01(\x03R\x06length\"\x8d\x03\n" +
+	"\x06length\x18\x05 \x01(\x03R\x06length\"\xe5\x04\n" +
 	"\tRetention\x12\"\n" +
 	"\n" +
 	"max_length\x18\x01 \x01(\x03H\x00R\tmaxLength\x88\x01\x01\x12 \n" +
@@ -2412,7 +2561,14 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x11acknowledged_only\x18\x04 \x01(\bH\x03R\x10acknowledgedOnly\x88\x01\x01\x12(\n" +
 	"\rrefuse_length\x18\x05 \x01(\x03H\x04R\frefuseLength\x88\x01\x01\x12&\n" +
 	"\frefuse_bytes\x18\x06 \x01(\x03H\x05R\vrefuseBytes\x88\x01\x01\x12 \n" +
-	"\tper_shard\x18\a \x01(\bH\x06R\bperShard\x88\x01\x01B\r\n" +
+	"\tper_shard\x18\a \x01(\bH\x06R\bperShard\x88\x01\x01\x12 \n" +
+	"\tunique_by\x18\b \x01(\tH\aR\buniqueBy\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"compact_by\x18\t \x01(\tH\bR\tcompactBy\x88\x01\x01\x12-\n" +
+	"\x10compact_after_ms\x18\n" +
+	" \x01(\x03H\tR\x0ecompactAfterMs\x88\x01\x01\x12!\n" +
+	"\ttombstone\x18\v \x01(\tH\n" +
+	"R\ttombstone\x88\x01\x01B\r\n" +
 	"\v_max_lengthB\f\n" +
 	"\n" +
 	"_max_bytesB\r\n" +
@@ -2421,7 +2577,13 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x0e_refuse_lengthB\x0f\n" +
 	"\r_refuse_bytesB\f\n" +
 	"\n" +
-	"_per_shard\"-\n" +
+	"_per_shardB\f\n" +
+	"\n" +
+	"_unique_byB\r\n" +
+	"\v_compact_byB\x13\n" +
+	"\x11_compact_after_msB\f\n" +
+	"\n" +
+	"_tombstone\"-\n" +
 	"\x13GetRetentionRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\"|\n" +
 	"\x16UpdateRetentionRequest\x12\x16\n" +
@@ -2462,13 +2624,13 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"4\n" +
 	"\x16CancelScheduleResponse\x12\x1a\n" +
-	"\bcanceled\x18\x01 \x01(\bR\bcanceled2\xba\n" +
-	"\n" +
+	"\bcanceled\x18\x01 \x01(\bR\bcanceled2\x86\v\n" +
 	"\aStreams\x12A\n" +
 	"\x06Append\x12\x1a.millrace.v1.AppendRequest\x1a\x1b.millrace.v1.AppendResponse\x12P\n" +
 	"\vAppendBatch\x12\x1f.millrace.v1.AppendBatchRequest\x1a .millrace.v1.AppendBatchResponse\x12Q\n" +
 	"\fAppendStream\x12\x1a.millrace.v1.AppendRequest\x1a!.millrace.v1.AppendStreamResponse(\x010\x01\x12;\n" +
-	"\x04Read\x12\x18.millrace.v1.ReadRequest\x1a\x19.millrace.v1.ReadResponse\x12C\n" +
+	"\x04Read\x12\x18.millrace.v1.ReadRequest\x1a\x19.millrace.v1.ReadResponse\x12J\n" +
+	"\tGetLatest\x12\x1d.millrace.v1.GetLatestRequest\x1a\x1e.millrace.v1.GetLatestResponse\x12C\n" +
 	"\x06Follow\x12\x1a.millrace.v1.FollowRequest\x1a\x1b.millrace.v1.FollowResponse0\x01\x12I\n" +
 	"\x04List\x12\x1f.millrace.v1.ListStreamsRequest\x1a .millrace.v1.ListStreamsResponse\x12?\n" +
 	"\x04Info\x12\x1e.millrace.v1.StreamInfoRequest\x1a\x17.millrace.v1.StreamInfo\x12;\n" +
@@ -2496,7 +2658,7 @@ func file_millrace_v1_streams_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_streams_proto_rawDescData
 }
 
-var file_millrace_v1_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_millrace_v1_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_millrace_v1_streams_proto_goTypes = []any{
 	(*AppendRequest)(nil),           // 0: millrace.v1.AppendRequest
 	(*AppendResponse)(nil),          // 1: millrace.v1.AppendResponse
@@ -2506,91 +2668,96 @@ var file_millrace_v1_streams_proto_goTypes = []any{
 	(*AppendStreamResponse)(nil),    // 5: millrace.v1.AppendStreamResponse
 	(*ReadRequest)(nil),             // 6: millrace.v1.ReadRequest
 	(*ReadResponse)(nil),            // 7: millrace.v1.ReadResponse
-	(*FollowRequest)(nil),           // 8: millrace.v1.FollowRequest
-	(*FollowResponse)(nil),          // 9: millrace.v1.FollowResponse
-	(*ListStreamsRequest)(nil),      // 10: millrace.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),     // 11: millrace.v1.ListStreamsResponse
-	(*StreamSummary)(nil),           // 12: millrace.v1.StreamSummary
-	(*StreamInfoRequest)(nil),       // 13: millrace.v1.StreamInfoRequest
-	(*StreamInfo)(nil),              // 14: millrace.v1.StreamInfo
-	(*TrimRequest)(nil),             // 15: millrace.v1.TrimRequest
-	(*TrimResponse)(nil),            // 16: millrace.v1.TrimResponse
-	(*DeleteEntriesRequest)(nil),    // 17: millrace.v1.DeleteEntriesRequest
-	(*DeleteEntriesResponse)(nil),   // 18: millrace.v1.DeleteEntriesResponse
-	(*DeleteStreamRequest)(nil),     // 19: millrace.v1.DeleteStreamRequest
-	(*DeleteStreamResponse)(nil),    // 20: millrace.v1.DeleteStreamResponse
-	(*CreateTopicRequest)(nil),      // 21: millrace.v1.CreateTopicRequest
-	(*CreateTopicResponse)(nil),     // 22: millrace.v1.CreateTopicResponse
-	(*ListShardsRequest)(nil),       // 23: millrace.v1.ListShardsRequest
-	(*ListShardsResponse)(nil),      // 24: millrace.v1.ListShardsResponse
-	(*Shard)(nil),                   // 25: millrace.v1.Shard
-	(*Retention)(nil),               // 26: millrace.v1.Retention
-	(*GetRetentionRequest)(nil),     // 27: millrace.v1.GetRetentionRequest
-	(*UpdateRetentionRequest)(nil),  // 28: millrace.v1.UpdateRetentionRequest
-	(*UpdateRetentionResponse)(nil), // 29: millrace.v1.UpdateRetentionResponse
-	(*CreateScheduleRequest)(nil),   // 30: millrace.v1.CreateScheduleRequest
-	(*CreateScheduleResponse)(nil),  // 31: millrace.v1.CreateScheduleResponse
-	(*ListSchedulesRequest)(nil),    // 32: millrace.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),   // 33: millrace.v1.ListSchedulesResponse
-	(*Schedule)(nil),                // 34: millrace.v1.Schedule
-	(*CancelScheduleRequest)(nil),   // 35: millrace.v1.CancelScheduleRequest
-	(*CancelScheduleResponse)(nil),  // 36: millrace.v1.CancelScheduleResponse
-	(*Field)(nil),                   // 37: millrace.v1.Field
-	(*Failure)(nil),                 // 38: millrace.v1.Failure
-	(*Entry)(nil),                   // 39: millrace.v1.Entry
+	(*GetLatestRequest)(nil),        // 8: millrace.v1.GetLatestRequest
+	(*GetLatestResponse)(nil),       // 9: millrace.v1.GetLatestResponse
+	(*FollowRequest)(nil),           // 10: millrace.v1.FollowRequest
+	(*FollowResponse)(nil),          // 11: millrace.v1.FollowResponse
+	(*ListStreamsRequest)(nil),      // 12: millrace.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),     // 13: millrace.v1.ListStreamsResponse
+	(*StreamSummary)(nil),           // 14: millrace.v1.StreamSummary
+	(*StreamInfoRequest)(nil),       // 15: millrace.v1.StreamInfoRequest
+	(*StreamInfo)(nil),              // 16: millrace.v1.StreamInfo
+	(*TrimRequest)(nil),             // 17: millrace.v1.TrimRequest
+	(*TrimResponse)(nil),            // 18: millrace.v1.TrimResponse
+	(*DeleteEntriesRequest)(nil),    // 19: millrace.v1.DeleteEntriesRequest
+	(*DeleteEntriesResponse)(nil),   // 20: millrace.v1.DeleteEntriesResponse
+	(*DeleteStreamRequest)(nil),     // 21: millrace.v1.DeleteStreamRequest
+	(*DeleteStreamResponse)(nil),    // 22: millrace.v1.DeleteStreamResponse
+	(*CreateTopicRequest)(nil),      // 23: millrace.v1.CreateTopicRequest
+	(*CreateTopicResponse)(nil),     // 24: millrace.v1.CreateTopicResponse
+	(*ListShardsRequest)(nil),       // 25: millrace.v1.ListShardsRequest
+	(*ListShardsResponse)(nil),      // 26: millrace.v1.ListShardsResponse
+	(*Shard)(nil),                   // 27: millrace.v1.Shard
+	(*Retention)(nil),               // 28: millrace.v1.Retention
+	(*GetRetentionRequest)(nil),     // 29: millrace.v1.GetRetentionRequest
+	(*UpdateRetentionRequest)(nil),  // 30: millrace.v1.UpdateRetentionRequest
+	(*UpdateRetentionResponse)(nil), // 31: millrace.v1.UpdateRetentionResponse
+	(*CreateScheduleRequest)(nil),   // 32: millrace.v1.CreateScheduleRequest
+	(*CreateScheduleResponse)(nil),  // 33: millrace.v1.CreateScheduleResponse
+	(*ListSchedulesRequest)(nil),    // 34: millrace.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),   // 35: millrace.v1.ListSchedulesResponse
+	(*Schedule)(nil),                // 36: millrace.v1.Schedule
+	(*CancelScheduleRequest)(nil),   // 37: millrace.v1.CancelScheduleRequest
+	(*CancelScheduleResponse)(nil),  // 38: millrace.v1.CancelScheduleResponse
+	(*Field)(nil),                   // 39: millrace.v1.Field
+	(*Failure)(nil),                 // 40: millrace.v1.Failure
+	(*Entry)(nil),                   // 41: millrace.v1.Entry
 }
 var file_millrace_v1_streams_proto_depIdxs = []int32{
-	37, // 0: millrace.v1.AppendRequest.fields:type_name -> millrace.v1.Field
+	39, // 0: millrace.v1.AppendRequest.fields:type_name -> millrace.v1.Field
 	3,  // 1: millrace.v1.AppendBatchRequest.entries:type_name -> millrace.v1.NewEntry
-	37, // 2: millrace.v1.NewEntry.fields:type_name -> millrace.v1.Field
-	38, // 3: millrace.v1.AppendStreamResponse.failure:type_name -> millrace.v1.Failure
-	39, // 4: millrace.v1.ReadResponse.entries:type_name -> millrace.v1.Entry
-	39, // 5: millrace.v1.FollowResponse.entries:type_name -> millrace.v1.Entry
-	12, // 6: millrace.v1.ListStreamsResponse.streams:type_name -> millrace.v1.StreamSummary
-	25, // 7: millrace.v1.ListShardsResponse.shards:type_name -> millrace.v1.Shard
-	26, // 8: millrace.v1.UpdateRetentionRequest.retention:type_name -> millrace.v1.Retention
-	37, // 9: millrace.v1.CreateScheduleRequest.fields:type_name -> millrace.v1.Field
-	34, // 10: millrace.v1.ListSchedulesResponse.schedules:type_name -> millrace.v1.Schedule
-	37, // 11: millrace.v1.Schedule.fields:type_name -> millrace.v1.Field
-	0,  // 12: millrace.v1.Streams.Append:input_type -> millrace.v1.AppendRequest
-	2,  // 13: millrace.v1.Streams.AppendBatch:input_type -> millrace.v1.AppendBatchRequest
-	0,  // 14: millrace.v1.Streams.AppendStream:input_type -> millrace.v1.AppendRequest
-	6,  // 15: millrace.v1.Streams.Read:input_type -> millrace.v1.ReadRequest
-	8,  // 16: millrace.v1.Streams.Follow:input_type -> millrace.v1.FollowRequest
-	10, // 17: millrace.v1.Streams.List:input_type -> millrace.v1.ListStreamsRequest
-	13, // 18: millrace.v1.Streams.Info:input_type -> millrace.v1.StreamInfoRequest
-	15, // 19: millrace.v1.Streams.Trim:input_type -> millrace.v1.TrimRequest
-	17, // 20: millrace.v1.Streams.DeleteEntries:input_type -> millrace.v1.DeleteEntriesRequest
-	19, // 21: millrace.v1.Streams.Delete:input_type -> millrace.v1.DeleteStreamRequest
-	21, // 22: millrace.v1.Streams.CreateTopic:input_type -> millrace.v1.CreateTopicRequest
-	23, // 23: millrace.v1.Streams.ListShards:input_type -> millrace.v1.ListShardsRequest
-	27, // 24: millrace.v1.Streams.GetRetention:input_type -> millrace.v1.GetRetentionRequest
-	28, // 25: millrace.v1.Streams.UpdateRetention:input_type -> millrace.v1.UpdateRetentionRequest
-	30, // 26: millrace.v1.Streams.CreateSchedule:input_type -> millrace.v1.CreateScheduleRequest
-	32, // 27: millrace.v1.Streams.ListSchedules:input_type -> millrace.v1.ListSchedulesRequest
-	35, // 28: millrace.v1.Streams.CancelSchedule:input_type -> millrace.v1.CancelScheduleRequest
-	1,  // 29: millrace.v1.Streams.Append:output_type -> millrace.v1.AppendResponse
-	4,  // 30: millrace.v1.Streams.AppendBatch:output_type -> millrace.v1.AppendBatchResponse
-	5,  // 31: millrace.v1.Streams.AppendStream:output_type -> millrace.v1.AppendStreamResponse
-	7,  // 32: millrace.v1.Streams.Read:output_type -> millrace.v1.ReadResponse
-	9,  // 33: millrace.v1.Streams.Follow:output_type -> millrace.v1.FollowResponse
-	11, // 34: millrace.v1.Streams.List:output_type -> millrace.v1.ListStreamsResponse
-	14, // 35: millrace.v1.Streams.Info:output_type -> millrace.v1.StreamInfo
-	16, // 36: millrace.v1.Streams.Trim:output_type -> millrace.v1.TrimResponse
-	18, // 37: millrace.v1.Streams.DeleteEntries:output_type -> millrace.v1.DeleteEntriesResponse
-	20, // 38: millrace.v1.Streams.Delete:output_type -> millrace.v1.DeleteStreamResponse
-	22, // 39: millrace.v1.Streams.CreateTopic:output_type -> millrace.v1.CreateTopicResponse
-	24, // 40: millrace.v1.Streams.ListShards:output_type -> millrace.v1.ListShardsResponse
-	26, // 41: millrace.v1.Streams.GetRetention:output_type -> millrace.v1.Retention
-	29, // 42: millrace.v1.Streams.UpdateRetention:output_type -> millrace.v1.UpdateRetentionResponse
-	31, // 43: millrace.v1.Streams.CreateSchedule:output_type -> millrace.v1.CreateScheduleResponse
-	33, // 44: millrace.v1.Streams.ListSchedules:output_type -> millrace.v1.ListSchedulesResponse
-	36, // 45: millrace.v1.Streams.CancelSchedule:output_type -> millrace.v1.CancelScheduleResponse
-	29, // [29:46] is the sub-list for method output_type
-	12, // [12:29] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	39, // 2: millrace.v1.NewEntry.fields:type_name -> millrace.v1.Field
+	40, // 3: millrace.v1.AppendStreamResponse.failure:type_name -> millrace.v1.Failure
+	41, // 4: millrace.v1.ReadResponse.entries:type_name -> millrace.v1.Entry
+	41, // 5: millrace.v1.GetLatestResponse.entry:type_name -> millrace.v1.Entry
+	41, // 6: millrace.v1.FollowResponse.entries:type_name -> millrace.v1.Entry
+	14, // 7: millrace.v1.ListStreamsResponse.streams:type_name -> millrace.v1.StreamSummary
+	27, // 8: millrace.v1.ListShardsResponse.shards:type_name -> millrace.v1.Shard
+	28, // 9: millrace.v1.UpdateRetentionRequest.retention:type_name -> millrace.v1.Retention
+	39, // 10: millrace.v1.CreateScheduleRequest.fields:type_name -> millrace.v1.Field
+	36, // 11: millrace.v1.ListSchedulesResponse.schedules:type_name -> millrace.v1.Schedule
+	39, // 12: millrace.v1.Schedule.fields:type_name -> millrace.v1.Field
+	0,  // 13: millrace.v1.Streams.Append:input_type -> millrace.v1.AppendRequest
+	2,  // 14: millrace.v1.Streams.AppendBatch:input_type -> millrace.v1.AppendBatchRequest
+	0,  // 15: millrace.v1.Streams.AppendStream:input_type -> millrace.v1.AppendRequest
+	6,  // 16: millrace.v1.Streams.Read:input_type -> millrace.v1.ReadRequest
+	8,  // 17: millrace.v1.Streams.GetLatest:input_type -> millrace.v1.GetLatestRequest
+	10, // 18: millrace.v1.Streams.Follow:input_type -> millrace.v1.FollowRequest
+	12, // 19: millrace.v1.Streams.List:input_type -> millrace.v1.ListStreamsRequest
+	15, // 20: millrace.v1.Streams.Info:input_type -> millrace.v1.StreamInfoRequest
+	17, // 21: millrace.v1.Streams.Trim:input_type -> millrace.v1.TrimRequest
+	19, // 22: millrace.v1.Streams.DeleteEntries:input_type -> millrace.v1.DeleteEntriesRequest
+	21, // 23: millrace.v1.Streams.Delete:input_type -> millrace.v1.DeleteStreamRequest
+	23, // 24: millrace.v1.Streams.CreateTopic:input_type -> millrace.v1.CreateTopicRequest
+	25, // 25: millrace.v1.Streams.ListShards:input_type -> millrace.v1.ListShardsRequest
+	29, // 26: millrace.v1.Streams.GetRetention:input_type -> millrace.v1.GetRetentionRequest
+	30, // 27: millrace.v1.Streams.UpdateRetention:input_type -> millrace.v1.UpdateRetentionRequest
+	32, // 28: millrace.v1.Streams.CreateSchedule:input_type -> millrace.v1.CreateScheduleRequest
+	34, // 29: millrace.v1.Streams.ListSchedules:input_type -> millrace.v1.ListSchedulesRequest
+	37, // 30: millrace.v1.Streams.CancelSchedule:input_type -> millrace.v1.CancelScheduleRequest
+	1,  // 31: millrace.v1.Streams.Append:output_type -> millrace.v1.AppendResponse
+	4,  // 32: millrace.v1.Streams.AppendBatch:output_type -> millrace.v1.AppendBatchResponse
+	5,  // 33: millrace.v1.Streams.AppendStream:output_type -> millrace.v1.AppendStreamResponse
+	7,  // 34: millrace.v1.Streams.Read:output_type -> millrace.v1.ReadResponse
+	9,  // 35: millrace.v1.Streams.GetLatest:output_type -> millrace.v1.GetLatestResponse
+	11, // 36: millrace.v1.Streams.Follow:output_type -> millrace.v1.FollowResponse
+	13, // 37: millrace.v1.Streams.List:output_type -> millrace.v1.ListStreamsResponse
+	16, // 38: millrace.v1.Streams.Info:output_type -> millrace.v1.StreamInfo
+	18, // 39: millrace.v1.Streams.Trim:output_type -> millrace.v1.TrimResponse
+	20, // 40: millrace.v1.Streams.DeleteEntries:output_type -> millrace.v1.DeleteEntriesResponse
+	22, // 41: millrace.v1.Streams.Delete:output_type -> millrace.v1.DeleteStreamResponse
+	24, // 42: millrace.v1.Streams.CreateTopic:output_type -> millrace.v1.CreateTopicResponse
+	26, // 43: millrace.v1.Streams.ListShards:output_type -> millrace.v1.ListShardsResponse
+	28, // 44: millrace.v1.Streams.GetRetention:output_type -> millrace.v1.Retention
+	31, // 45: millrace.v1.Streams.UpdateRetention:output_type -> millrace.v1.UpdateRetentionResponse
+	33, // 46: millrace.v1.Streams.CreateSchedule:output_type -> millrace.v1.CreateScheduleResponse
+	35, // 47: millrace.v1.Streams.ListSchedules:output_type -> millrace.v1.ListSchedulesResponse
+	38, // 48: millrace.v1.Streams.CancelSchedule:output_type -> millrace.v1.CancelScheduleResponse
+	31, // [31:49] is the sub-list for method output_type
+	13, // [13:31] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_streams_proto_init() }
@@ -2599,16 +2766,16 @@ func file_millrace_v1_streams_proto_init() {
 		return
 	}
 	file_millrace_v1_types_proto_init()
-	file_millrace_v1_streams_proto_msgTypes[15].OneofWrappers = []any{}
-	file_millrace_v1_streams_proto_msgTypes[26].OneofWrappers = []any{}
-	file_millrace_v1_streams_proto_msgTypes[30].OneofWrappers = []any{}
+	file_millrace_v1_streams_proto_msgTypes[17].OneofWrappers = []any{}
+	file_millrace_v1_streams_proto_msgTypes[28].OneofWrappers = []any{}
+	file_millrace_v1_streams_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_streams_proto_rawDesc), len(file_millrace_v1_streams_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,6 +23,7 @@ const (
 	Streams_AppendBatch_FullMethodName     = "/millrace.v1.Streams/AppendBatch"
 	Streams_AppendStream_FullMethodName    = "/millrace.v1.Streams/AppendStream"
 	Streams_Read_FullMethodName            = "/millrace.v1.Streams/Read"
+	Streams_GetLatest_FullMethodName       = "/millrace.v1.Streams/GetLatest"
 	Streams_Follow_FullMethodName          = "/millrace.v1.Streams/Follow"
 	Streams_List_FullMethodName            = "/millrace.v1.Streams/List"
 	Streams_Info_FullMethodName            = "/millrace.v1.Streams/Info"
@@ -54,6 +55,8 @@ type StreamsClient interface {
 	AppendStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AppendRequest, AppendStreamResponse], error)
 	// Returns a range of entries, oldest or newest first.
 	Read(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (*ReadResponse, error)
+	// Returns the latest entry for a value of the compact_by field. It fails with UNAVAILABLE while the stream is being indexed.
+	GetLatest(ctx context.Context, in *GetLatestRequest, opts ...grpc.CallOption) (*GetLatestResponse, error)
 	// Streams the entries after a position, and then each new entry, until the client ends the call or the requested end is reached.
 	Follow(ctx context.Context, in *FollowRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowResponse], error)
 	// Returns the streams whose names match a pattern.
@@ -129,6 +132,16 @@ func (c *streamsClient) Read(ctx context.Context, in *ReadRequest, opts ...grpc.
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReadResponse)
 	err := c.cc.Invoke(ctx, Streams_Read_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *streamsClient) GetLatest(ctx context.Context, in *GetLatestRequest, opts ...grpc.CallOption) (*GetLatestResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetLatestResponse)
+	err := c.cc.Invoke(ctx, Streams_GetLatest_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -290,6 +303,8 @@ type StreamsServer interface {
 	AppendStream(grpc.BidiStreamingServer[AppendRequest, AppendStreamResponse]) error
 	// Returns a range of entries, oldest or newest first.
 	Read(context.Context, *ReadRequest) (*ReadResponse, error)
+	// Returns the latest entry for a value of the compact_by field. It fails with UNAVAILABLE while the stream is being indexed.
+	GetLatest(context.Context, *GetLatestRequest) (*GetLatestResponse, error)
 	// Streams the entries after a position, and then each new entry, until the client ends the call or the requested end is reached.
 	Follow(*FollowRequest, grpc.ServerStreamingServer[FollowResponse]) error
 	// Returns the streams whose names match a pattern.
@@ -339,6 +354,9 @@ func (UnimplementedStreamsServer) AppendStream(grpc.BidiStreamingServer[AppendRe
 }
 func (UnimplementedStreamsServer) Read(context.Context, *ReadRequest) (*ReadResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Read not implemented")
+}
+func (UnimplementedStreamsServer) GetLatest(context.Context, *GetLatestRequest) (*GetLatestResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetLatest not implemented")
 }
 func (UnimplementedStreamsServer) Follow(*FollowRequest, grpc.ServerStreamingServer[FollowResponse]) error {
 	return status.Error(codes.Unimplemented, "method Follow not implemented")
@@ -457,6 +475,24 @@ func _Streams_Read_Handler(srv interface{}, ctx context.Context, dec func(interf
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(StreamsServer).Read(ctx, req.(*ReadRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Streams_GetLatest_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetLatestRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).GetLatest(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_GetLatest_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).GetLatest(ctx, req.(*GetLatestRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -706,6 +742,10 @@ var Streams_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Read",
 			Handler:    _Streams_Read_Handler,
+		},
+		{
+			MethodName: "GetLatest",
+			Handler:    _Streams_GetLatest_Handler,
 		},
 		{
 			MethodName: "List",

@@ -246,11 +246,18 @@ func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group 
 	}
 	var kept error
 	err := a.eachDeadLetter(ctx, r, origin{r.Stream, stream, group}, nil, func(d DeadLetter) bool {
-		kept = fmt.Errorf("the server keeps others, such as %s: unless its job was canceled, check the group's --filter", d.ID)
+		kept = fmt.Errorf("the server keeps others, such as %s: %s", d.ID, a.whyNotRedriven(ctx, stream))
 		return false
 	})
 	if err != nil {
 		return moved, fmt.Errorf("check whether dead letters remain: %w", err)
 	}
 	return moved, kept
+}
+
+func (a *Admin) whyNotRedriven(ctx context.Context, stream string) string {
+	if field, _ := a.compactedBy(ctx, stream); field != nil { // after an error, the other reasons remain
+		return "the stream is compacted, so a dead letter stays unless its entry is the latest for its value of " + field.Short()
+	}
+	return "unless its job was canceled, check the group's --filter"
 }

@@ -18,8 +18,8 @@ const missingGroup = "millrace-settings-check"
 
 // checkNewStream rejects settings before their stream is created. Deleting it afterwards could
 // delete entries that producers have added meanwhile.
-func (a *Admin) checkNewStream(ctx context.Context, name string, isTopic bool, settings Settings) error {
-	if err := cmp.Or(checkZeroLimits(nil, settings.Set), settings.check(isTopic, name)); err != nil {
+func (a *Admin) checkNewStream(ctx context.Context, name string, isTopic bool, keyField string, settings Settings) error {
+	if err := cmp.Or(checkZeroLimits(nil, settings.Set), settings.check(isTopic, name), settings.checkKeyField(isTopic, keyField)); err != nil {
 		return err
 	}
 	return unlessMissing(a.sendChange(ctx, settings, name))
@@ -72,6 +72,16 @@ func unlessMissing(err error) error {
 	return withFlagNames(err)
 }
 
+// checkKeyField rejects an index by another field than that which selects the shard of a new topic.
+func (s *Settings) checkKeyField(isTopic bool, keyField string) error {
+	for _, token := range []display.Text{"UNIQUEBY", "COMPACTBY"} {
+		if field, ok := queueopts.Get(s.Set, token); ok && isTopic && (keyField == "" || string(field[0]) != keyField) {
+			return fmt.Errorf("on a topic, %s must name the same field as --key-field", flagOf(string(token)))
+		}
+	}
+	return nil
+}
+
 // check validates the settings of a new stream or group with the parser of XQ.SET. XQ.ALTER checks
 // a missing target only from feature level 5, and combinations only with ACKWAIT.
 func (s *Settings) check(isTopic bool, target ...string) error {
@@ -79,7 +89,7 @@ func (s *Settings) check(isTopic bool, target ...string) error {
 		return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))
 	}
 	args := slices.Concat([][]byte{[]byte("XQ.SET")}, commands.ArgsOf(target), commands.ArgsOf(s.Set))
-	if err := commands.CheckXQSet(args); err != nil {
+	if err := commands.CheckNewSettings(args); err != nil {
 		return withFlagNames(redisconn.Error(err.Error()))
 	}
 	return nil

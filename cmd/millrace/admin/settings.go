@@ -92,8 +92,9 @@ func (a *Admin) sendChange(ctx context.Context, s Settings, target ...any) error
 // explainNewOption names the option that an older server rejects as a syntax error.
 func (s *Settings) explainNewOption(err error) error {
 	for _, option := range queueopts.Split(s.Set) {
-		if queueopts.Describe(option[0]).Level == feature.JobRecords && strings.HasPrefix(redisconn.ReplyOf(err), "ERR syntax error") {
-			return redisconn.Error("ERR " + option[0] + " needs Millrace 0.6: upgrade the server")
+		version := map[uint32]display.Text{feature.JobRecords: "0.6", feature.KeyedStreams: "0.7"}[queueopts.Describe(option[0]).Level]
+		if version != "" && strings.HasPrefix(redisconn.ReplyOf(err), "ERR syntax error") {
+			return redisconn.Error("ERR " + option[0] + " needs Millrace " + version + ": upgrade the server")
 		}
 	}
 	return err

@@ -15,6 +15,8 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -28,6 +30,7 @@ type Stream struct {
 	Scheduled int            `json:"scheduled"`
 	Settings  []display.Text `json:"settings"`
 	Groups    []Group        `json:"groups"`
+	Keys      *stats.Keys    `json:"index,omitempty"` // nil without UNIQUEBY and COMPACTBY
 }
 
 func (s Stream) String() string {
@@ -40,6 +43,15 @@ func (s Stream) String() string {
 		t.add("key-field", s.KeyField)
 	}
 	t.addSettings(s.Settings)
+	if _, unique := queueopts.Get(s.Settings, "UNIQUEBY"); s.Keys != nil && unique {
+		t.add("open jobs", s.Keys.Keys)
+		t.add("duplicates", s.Keys.Duplicates)
+	} else if s.Keys != nil {
+		t.add("keys", s.Keys.Keys)
+		t.add("tombstones", s.Keys.Tombstones)
+		t.add("replaced", s.Keys.Replaced)
+		t.add("unindexed", s.Keys.Unindexed)
+	}
 	return t.String() + "\n" + Groups{s.Groups}.String()
 }
 
@@ -49,7 +61,7 @@ func (a *Admin) StreamInfo(ctx context.Context, name string) (Stream, error) {
 	if err != nil {
 		return Stream{}, err
 	}
-	info := Stream{Name: s.Name, Length: int(s.Length), Scheduled: s.Scheduled, Settings: display.Texts(s.Settings), Groups: []Group{}}
+	info := Stream{Name: s.Name, Length: int(s.Length), Scheduled: s.Scheduled, Settings: display.Texts(s.Settings), Groups: []Group{}, Keys: s.Keys}
 	if s.Topic != nil {
 		info.Shards, info.KeyField = s.Topic.InAll, s.Topic.Key
 	}
@@ -120,7 +132,7 @@ func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyFi
 		return Done{}, cmp.Or(err, fmt.Errorf("stream %q already exists: change it with millrace stream set", name))
 	}
 	isTopic := shards != 0 || keyField != ""
-	err := a.checkNewStream(ctx, name, isTopic, settings)
+	err := a.checkNewStream(ctx, name, isTopic, keyField, settings)
 	if err != nil {
 		return Done{}, err
 	}

@@ -105,6 +105,7 @@ const (
 	LateDeadLetters  = 7 // The dead letter of a job that was parked or held has its recorded error and attempts.
 	EndedAttempts    = 7 // A reread always clears a job's progress, and deleting a consumer records an error for each attempt that counts.
 	DeletedLag       = 7 // A deleted entry never counts as lag, even if it was pending, or was queued under earlier rules.
+	KeyedStreams     = 7 // A stream can have UNIQUEBY or COMPACTBY.
 	Retry            = 7 // XQ.RETRY.
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 )

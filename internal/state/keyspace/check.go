@@ -134,6 +134,9 @@ func (k *Key) checkIn(d *DB) error {
 		}
 	}
 	if k.stream() != nil {
+		if err := k.stream().checkIndex(); err != nil {
+			return fmt.Errorf("index of key %q: %w", k.Name(), err)
+		}
 		for _, g := range k.stream().groups {
 			if err := g.group.Check(); err != nil {
 				return fmt.Errorf("group %q of key %q: %w", g.name, k.Name(), err)

@@ -68,9 +68,12 @@
 //	iids    its blocks, length-prefixed; about 256 KiB per section
 //	then, if present:
 //	retention  acked (byte, 0 or 1), then s: max length, bytes, age, and the length and the
-//	        bytes at which new entries are rejected; -1 is no limit
+//	        bytes at which new entries are rejected; -1 is no limit. From feature level 7 on, it may end
+//	        with the settings of package keyed
 //	scheduled  length-prefixed entries as encoded by package scheduled; about 256 KiB per section
 //	names   length-prefixed blocks of groups.JobNames, from feature level 7 on; about 256 KiB per section
+//	index   header as encoded by package keyed, if the retention has its settings
+//	indexed  its blocks, length-prefixed; about 256 KiB per section
 //	and for each group, in byte order of the names:
 //	group   length of the name, name, header as encoded by package groups
 //	blocks  its blocks, length-prefixed; about 256 KiB per section

@@ -93,6 +93,8 @@ func (k *Key) level() uint32 {
 func (s *StreamValue) level() uint32 {
 	level := uint32(feature.First)
 	switch {
+	case s.index != nil:
+		level = feature.KeyedStreams
 	case s.names.Len() > 0:
 		level = feature.JobNames
 	case s.producers.Late():
@@ -158,7 +160,10 @@ func ParseDump(b []byte) (*Dumped, error) {
 	if rs.key.level() != DumpLevel(b) {
 		return nil, rs.corrupt(sectionKey, errMalformed) // older releases also reject it
 	}
-	if DumpLevel(b) >= feature.Rules { // a client may have altered the sub-queues
+	if DumpLevel(b) >= feature.Rules { // a client may have altered the index or the sub-queues
+		if err := rs.key.stream().checkIndex(); err != nil {
+			return nil, rs.corrupt(sectionKey, err)
+		}
 		for _, g := range rs.key.stream().groups {
 			if err := g.group.Check(); err != nil {
 				return nil, rs.corrupt(sectionKey, err)

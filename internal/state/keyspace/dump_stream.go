@@ -15,6 +15,7 @@ func (s *StreamValue) AppendDumpWithoutEntries(b []byte) []byte {
 	bare := newWide(Key{kind: StreamKind}, "")
 	bare.stream = s.withEntries(none, s.epoch)
 	bare.stream.role = nil
+	bare.stream.resetIndex()
 	return bare.AppendDump(b)
 }
 
@@ -31,6 +32,7 @@ func (d *DB) PutDumpedOver(name []byte, v *Dumped, from *Key, deadline int64) *K
 	d.state.flushChanges()
 	s := v.Stream()
 	s.Stream, s.maintenanceAt = from.stream().Successor(), 0
+	s.resetIndex()
 	s.bytes = s.memory()
 	d.remove(from)
 	return d.PutDumped(name, v, deadline)

@@ -7,7 +7,7 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// idleStream replaces the StreamValue of a stream whose entries are all in packs, and which has neither groups nor pending
+// idleStream replaces the StreamValue of a stream whose entries are all in packs, and which has no groups, index or pending
 // maintenance. It is immutable, and a quarter of the size. Key.stream expands it for each read, and GetForWrite until the command ends.
 type idleStream struct {
 	streams.Idle
@@ -71,7 +71,7 @@ func (k *Key) stream() *StreamValue {
 }
 
 func (s *StreamValue) mayIdle() bool {
-	return s.AllPacked() && len(s.groups) == 0 && s.role == nil && s.maintenanceAt == 0 && s.requestedAt == 0 && s.scheduled.Len()+s.names.Len() == 0
+	return s.AllPacked() && len(s.groups) == 0 && s.role == nil && s.index == nil && s.maintenanceAt == 0 && s.requestedAt == 0 && s.scheduled.Len()+s.names.Len() == 0
 }
 
 // activate gives an idle stream a StreamValue. No view may share the key.

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/collections"
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/idmp"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -43,6 +44,7 @@ type restorer struct {
 	head     wideKey  // placeholder for a string key until its value, which determines the layout, is read
 	stream   *StreamValue
 	group    *groups.Group // the last group of stream
+	index    *keyed.Loader // of stream
 	produced bool          // the stream's producers section was read
 	more     bool          // the header declares users, scripts or libraries
 	packs    bool          // the header declares packs; users, scripts and libraries may or may not be present
@@ -123,6 +125,10 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return eachPart(body, rs.scheduled)
 	case sectionNames:
 		return eachPart(body, rs.name)
+	case sectionIndex:
+		return rs.newIndex(body)
+	case sectionIndexed:
+		return eachPart(body, rs.indexed)
 	case sectionGroup:
 		return rs.newGroup(body)
 	case sectionBlocks:

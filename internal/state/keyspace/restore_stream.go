@@ -6,6 +6,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/idmp"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -19,7 +20,7 @@ func (rs *restorer) newStream(body []byte) error {
 		return err
 	}
 	k.wide().stream = &StreamValue{Stream: s, db: rs.db, name: k.Name(), epoch: rs.st.epoch, producers: idmp.New(idmp.DefaultLimits)}
-	rs.stream, rs.group, rs.produced = k.stream(), nil, false
+	rs.stream, rs.group, rs.index, rs.produced = k.stream(), nil, nil, false
 	return nil
 }
 
@@ -83,7 +84,7 @@ func (rs *restorer) retention(body []byte) (err error) {
 }
 
 func (rs *restorer) scheduled(body []byte) error {
-	if !rs.inStream() || rs.group != nil || rs.stream.names.Len() > 0 {
+	if !rs.inStream() || rs.group != nil || rs.index != nil || rs.stream.names.Len() > 0 {
 		return errOrder
 	}
 	if err := rs.endParts(); err != nil {
@@ -93,13 +94,38 @@ func (rs *restorer) scheduled(body []byte) error {
 }
 
 func (rs *restorer) name(body []byte) error {
-	if !rs.inStream() || rs.group != nil {
+	if !rs.inStream() || rs.group != nil || rs.index != nil {
 		return errOrder
 	}
 	if err := rs.endParts(); err != nil {
 		return err
 	}
 	return rs.stream.names.AddBlock(body)
+}
+
+func (rs *restorer) newIndex(body []byte) (err error) {
+	if !rs.inStream() || rs.group != nil || rs.index != nil || rs.stream.retention.keys() == (keyed.Settings{}) {
+		return errOrder
+	}
+	rs.index, err = keyed.NewLoader(rs.stream.retention.Keys, body)
+	return err
+}
+
+func (rs *restorer) indexed(body []byte) error {
+	if !rs.inStream() || rs.group != nil || rs.index == nil {
+		return errOrder
+	}
+	return rs.index.AddBlock(body)
+}
+
+func (rs *restorer) endIndex() (err error) {
+	switch s := rs.stream; {
+	case rs.index != nil:
+		s.index, err = rs.index.Finish(s.Stream)
+	case s.retention.keys() != keyed.Settings{}:
+		err = errors.New("the stream lacks its index")
+	}
+	return err
 }
 
 func (rs *restorer) newGroup(body []byte) error {
@@ -147,6 +173,9 @@ func (rs *restorer) endParts() error {
 // endStream checks that the stream is complete and counts its memory.
 func (rs *restorer) endStream() error {
 	if err := rs.endParts(); err != nil {
+		return err
+	}
+	if err := rs.endIndex(); err != nil {
 		return err
 	}
 	s := rs.stream

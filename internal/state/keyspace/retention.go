@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 )
 
@@ -20,6 +21,16 @@ type Retention struct {
 	Acked bool
 	// The stream rejects new entries once it has this many entries or bytes.
 	Refuse, RefuseBytes int64
+
+	Keys keyed.Settings
+}
+
+// keys returns the settings of the index. r may be nil.
+func (r *Retention) keys() keyed.Settings {
+	if r == nil {
+		return keyed.Settings{}
+	}
+	return r.Keys
 }
 
 func (r *Retention) numbers() []*int64 {
@@ -35,6 +46,9 @@ func (r *Retention) appendTo(b []byte) []byte {
 	for _, n := range r.numbers() {
 		b = binary.AppendVarint(b, *n)
 	}
+	if r.Keys.Enabled() {
+		b = r.Keys.AppendTo(b)
+	}
 	return b
 }
 
@@ -47,6 +61,9 @@ func readRetention(b []byte) (*Retention, error) {
 		if *n < Unlimited {
 			d.Fail()
 		}
+	}
+	if len(d.Rest) > 0 {
+		r.Keys = keyed.ReadSettings(&d)
 	}
 	if !d.Done() || acked > 1 {
 		return nil, errMalformed
@@ -61,6 +78,7 @@ func (s *StreamValue) Retention() *Retention { return s.retention }
 func (s *StreamValue) SetRetention(r *Retention) {
 	s.assertWritable()
 	s.retention = r
+	s.index = s.index.With(r.keys(), s.Stream)
 	s.db.state.changed = true
 }
 
@@ -116,12 +134,12 @@ func (s *StreamValue) ClearMaintenanceRequest() {
 }
 
 // initialMaintenance returns when a restored stream first needs maintenance: 1 (immediately) if retention may have to trim it, or it
-// has names of jobs, or a group with delivery rules, records or an idle limit, and otherwise 0 (never).
+// has an index, names of jobs, or a group with delivery rules, records or an idle limit, and otherwise 0 (never).
 func (s *StreamValue) initialMaintenance() int64 {
 	r := s.retention
 	mayTrim := r != nil && (r.Acked || r.MaxAge >= 0 || r.MaxLen >= 0 && s.Len() > uint64(r.MaxLen) || r.MaxBytes >= 0 && s.EntryBytes() > r.MaxBytes)
 	expires := func(g *heldGroup) bool { return g.group.Policy().LongestAway() > 0 || g.group.History().Bytes > 0 }
-	if mayTrim || s.names.Len() > 0 || s.HasRules() || slices.ContainsFunc(s.groups, expires) {
+	if mayTrim || s.index != nil || s.names.Len() > 0 || s.HasRules() || slices.ContainsFunc(s.groups, expires) {
 		return 1
 	}
 	return 0

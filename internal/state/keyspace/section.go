@@ -38,11 +38,13 @@ const (
 	sectionModes
 	sectionBroadcast
 	sectionNames
+	sectionIndex
+	sectionIndexed
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names"}
-	if kind < sectionHeader || kind > sectionNames {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed"}
+	if kind < sectionHeader || kind > sectionIndexed {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]

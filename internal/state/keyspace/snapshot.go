@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -167,6 +168,9 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 	if err == nil {
 		err = s.flush()
 	}
+	if err == nil && v.index != nil {
+		err = s.index(v.index)
+	}
 	if err != nil {
 		return err
 	}
@@ -175,6 +179,17 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 		return err == nil
 	})
 	return err
+}
+
+func (s *snapshotter) index(x *keyed.Index) error {
+	s.body = x.AppendHeader(s.body[:0])
+	if err := s.section(sectionIndex, s.body); err != nil {
+		return err
+	}
+	if err := x.ForEachBlock(func(block []byte) error { return s.gather(sectionIndexed, block) }); err != nil {
+		return err
+	}
+	return s.flush()
 }
 
 // entries writes the chunks and packs of a stream, in ID order.

@@ -14,8 +14,12 @@ type RuleIndex struct {
 	Filters filter.Index
 	Sorting []string // the groups with sub-queues
 	All     []string
+	byGroup map[string]*filter.Filter
+	fields  []filteredField // the first two that any filter examines
 	built   sync.Once
 }
+
+type filteredField struct{ name, group string }
 
 // HasRules reports whether a group of the stream has delivery rules.
 func (s *StreamValue) HasRules() bool { return s.rules != nil }
@@ -29,7 +33,7 @@ func (s *StreamValue) RuleIndex() *RuleIndex {
 				continue
 			}
 			f, _ := filter.Decode(g.group.Policy().Filter)
-			x.Filters.Add(g.name, f)
+			x.addFilter(g.name, f)
 			x.All = append(x.All, g.name)
 			if _, sorts := g.group.Policy().SortedBy(); sorts {
 				x.Sorting = append(x.Sorting, g.name)
@@ -37,6 +41,43 @@ func (s *StreamValue) RuleIndex() *RuleIndex {
 		}
 	})
 	return x
+}
+
+func (x *RuleIndex) addFilter(group string, f *filter.Filter) {
+	x.Filters.Add(group, f)
+	if f == nil {
+		return
+	}
+	if x.byGroup == nil {
+		x.byGroup = map[string]*filter.Filter{}
+	}
+	x.byGroup[group] = f
+	for _, term := range f.Terms() {
+		if len(x.fields) == 0 || len(x.fields) == 1 && x.fields[0].name != term.Field {
+			x.fields = append(x.fields, filteredField{term.Field, group})
+		}
+	}
+}
+
+// FilterOf returns the filter of a group, or nil if it has none.
+func (s *StreamValue) FilterOf(group string) *filter.Filter {
+	if !s.HasRules() {
+		return nil
+	}
+	return s.RuleIndex().byGroup[group]
+}
+
+// FiltersBesides returns a group whose filter examines another field than the given one.
+func (s *StreamValue) FiltersBesides(field string) (group string, ok bool) {
+	if !s.HasRules() {
+		return "", false
+	}
+	for _, f := range s.RuleIndex().fields {
+		if f.name != field {
+			return f.group, true
+		}
+	}
+	return "", false
 }
 
 // RulesChanged must be called after a group has gained, changed or lost delivery rules or ORDERBY.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/idmp"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -26,6 +27,7 @@ type StreamValue struct {
 	role          *topicRole   // nil unless the stream is part of a topic
 	scheduled     scheduled.Entries
 	names         groups.JobNames // of the unfinished jobs that schedules have added
+	index         *keyed.Index    // nil without UNIQUEBY and COMPACTBY
 	requestedAt   int64           // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64           // its time in the database's maintenance queue; 0 if it is not queued
 	outdated      bool            // a group needs an upgrade
@@ -62,12 +64,12 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
 		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), names: s.names.Clone(),
-		requestedAt: s.requestedAt,
+		index: s.index.Clone(), requestedAt: s.requestedAt,
 	}
 }
 
 func (s *StreamValue) memory() int64 {
-	n := streamOverhead + s.Stream.Bytes() + s.producers.Bytes() + s.scheduled.Bytes() + s.names.Bytes() + s.role.memory() + 8*int64(cap(s.groups))
+	n := streamOverhead + s.Stream.Bytes() + s.producers.Bytes() + s.scheduled.Bytes() + s.names.Bytes() + s.index.Bytes() + s.role.memory() + 8*int64(cap(s.groups))
 	if s.maintenanceAt != 0 {
 		n += maintenanceOverhead
 	}
@@ -156,6 +158,7 @@ func (s *StreamValue) CreateGroup(name []byte, group *groups.Group) {
 	i, _ := s.search(name)
 	g := &heldGroup{name: string(name), group: group, epoch: s.epoch}
 	s.groups = slices.Insert(s.groups, i, g)
+	s.CloseJobs(group.LastID())
 	s.db.state.changed = true
 	s.db.state.noteGroup(s, g)
 	s.db.state.noteStream(s)
@@ -170,6 +173,7 @@ func (s *StreamValue) DropGroup(name []byte) bool {
 	}
 	g := s.groups[i]
 	s.JobsChanged(streams.MinID, streams.MaxID)
+	s.CloseJobs(streams.MaxID)
 	s.db.account(-g.bytes)
 	s.groupBytes -= g.bytes
 	if g.epoch == s.epoch {

@@ -17,7 +17,7 @@ type Option struct {
 	Queue    bool     // it needs ACKWAIT
 	Needs    []string // it needs one of these options
 	Excludes []string
-	Sticky   bool // an XQ.SET that omits the option keeps it, unless the group stops being a queue
+	Sticky   bool // an XQ.SET that omits the option keeps it, unless a group stops being a queue
 	PerShard bool // a topic applies the limit to each shard, which PERSHARD must confirm
 }
 

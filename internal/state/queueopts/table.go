@@ -59,6 +59,26 @@ var Stream = Table{
 		Flag: "refuse-bytes", Usage: "reject entries beyond this `size`",
 		Input: Input{"refusesize", "Reject writes above (MB)", "no limit", megabyte},
 	}}},
+	{Token: "UNIQUEBY", Level: feature.KeyedStreams, Sticky: true, Marker: "Keys.Unique", Values: []Value{{
+		Kind: Text, Field: "Keys.UniqueBy", API: "unique_by",
+		Flag: "unique-by", Usage: "add no job while another with the same value in this `field` waits",
+		Input: Input{"unique", "Unique jobs by field", "none", 0},
+	}}, Excludes: []string{"COMPACTBY"}},
+	{Token: "COMPACTBY", Level: feature.KeyedStreams, Sticky: true, Marker: "Keys.Compacts", Values: []Value{{
+		Kind: Text, Field: "Keys.CompactBy", API: "compact_by",
+		Flag: "compact-by", Usage: "keep only the latest entry for each value of this `field`",
+		Input: Input{"compact", "Compact by field", "none", 0},
+	}}},
+	{Token: "COMPACTAFTER", Level: feature.KeyedStreams, Sticky: true, Marker: "Keys.HasDelay", Values: []Value{{
+		Kind: Millis, Max: NoLimit, Field: "Keys.Delay", API: "compact_after_ms",
+		Flag: "compact-after", Usage: "with --compact-by, keep every entry for this `duration` (default: 10m)",
+		Input: Input{"compactafter", "Compact after (s)", "600", Second},
+	}}, Needs: []string{"COMPACTBY"}},
+	{Token: "TOMBSTONE", Level: feature.KeyedStreams, Sticky: true, Marker: "Keys.HasTombstone", Values: []Value{{
+		Kind: Text, Field: "Keys.Tombstone", API: "tombstone",
+		Flag: "tombstone", Usage: "with --compact-by, an entry with this `field` deletes its key",
+		Input: Input{"tombstone", "Tombstone field", "none", 0},
+	}}, Needs: []string{"COMPACTBY"}},
 	PerShard,
 }
 

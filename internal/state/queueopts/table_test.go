@@ -24,7 +24,7 @@ func TestRowsAreComplete(t *testing.T) {
 			t.Errorf("%s must have one value: released clients assume that of unknown options", o.Token)
 		}
 		for _, token := range slices.Concat(o.Needs, o.Excludes) {
-			if queueopts.Group.Find(token) == nil {
+			if other := queueopts.All.Find(token); other == nil || slices.Contains(queueopts.Group, other) != slices.Contains(queueopts.Group, o) {
 				t.Errorf("%s refers to the unknown option %s", o.Token, token)
 			}
 		}

@@ -107,6 +107,14 @@ var checks = []check{
 			"They failed permanently. Retry or cancel them in the console or with millrace job, or set DEADLETTER to move them to a dead-letter queue.")
 	})},
 	{"retention-blocked", warning, (*Report).checkBlockedRetention},
+	{"compaction-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.HoldsCompaction, "holds back compaction: it has not acknowledged replaced entries that are older than COMPACTAFTER",
+			"The stream keeps them until it has. Start its consumers, finish its pending entries, or delete the group.")
+	})},
+	{"unique-disabled", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.DisablesUnique, "turns off UNIQUEBY for its stream, because it filters on another field",
+			"Every XADD adds a job. Remove that FILTER, or give the group its own stream.")
+	})},
 	{"archive-gap", warning, (*Report).checkArchiveGap},
 	{"backup-late", warning, (*Report).checkBackups},
 	{"backup-left", warning, eachNode(func(_ *Report, n *Node) Finding {

@@ -193,6 +193,12 @@ func TestFindings(t *testing.T) {
 		{"retention-blocked", "because REFUSE does not exceed MAXLEN", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", RetentionBlockedBy: "REFUSE"}}
 		}, none},
+		{"compaction-held", "s / g holds back compaction", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", HoldsCompaction: true}}
+		}, none},
+		{"unique-disabled", "s / g turns off UNIQUEBY", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", DisablesUnique: true}}
+		}, none},
 		{"jobs-parked", "s / g has 2 parked jobs. They failed permanently. Retry", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
 		{"queue-level-too-low", "Upgrade the remaining nodes, then run", func(r shop) {
 			r.GroupWarnings, r.Nodes[2].Version = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}}, "1"

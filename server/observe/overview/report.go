@@ -147,6 +147,7 @@ type Stream struct {
 	Groups    []Group        `json:"groups"`
 	InAll     int            `json:"groups_in_all"`
 	Topic     *Topic         `json:"topic,omitempty"` // nil for a plain stream
+	Keys      *stats.Keys    `json:"index,omitempty"` // nil without UNIQUEBY and COMPACTBY
 }
 
 // OnDisk describes a stream's cold entries, which have been moved from memory to disk.

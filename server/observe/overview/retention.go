@@ -1,6 +1,8 @@
 package overview
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -16,6 +18,30 @@ type Measure struct {
 // Excess describes the entries that retention settings would delete now, such as "491 of 501 entries".
 // It returns "" only if there are certainly none.
 func (s *Stream) Excess(settings []display.Text, m Measure) string {
+	parts := []string{s.beyondLimits(settings, m), s.compacted(settings)}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", and ")
+}
+
+// compacted describes the entries that a new COMPACTBY or TOMBSTONE deletes, or returns "".
+func (s *Stream) compacted(settings []display.Text) string {
+	isNew := func(token display.Text) (display.Text, bool) {
+		was, _ := queueopts.Get(s.Settings, token)
+		is, set := queueopts.Get(settings, token)
+		if !set || slices.Equal(was, is) || s.Length == 0 {
+			return "", false
+		}
+		return is[0], true
+	}
+	if field, ok := isNew("COMPACTBY"); ok {
+		return "all but the latest entry for each value of the field " + field.Short()
+	}
+	if field, ok := isNew("TOMBSTONE"); ok {
+		return "each key whose latest entry has the field " + field.Short()
+	}
+	return ""
+}
+
+func (s *Stream) beyondLimits(settings []display.Text, m Measure) string {
 	deletable := int(s.Length)
 	_, acked := queueopts.Get(settings, "ACKED")
 	if acked {

@@ -58,11 +58,16 @@ func queueWith(t *testing.T, level uint32, settings, values string) *applier {
 var entryID = regexp.MustCompile(`\d+-\d+`)
 
 // expect runs one command per line, and checks the IDs in its reply if they follow "=>".
-// "ALL c" reads all jobs as the consumer c.
+// "ALL c" reads all jobs as the consumer c, and "~" runs the maintenance that is due a second later.
 func (a *applier) expect(t *testing.T, lines string) {
 	t.Helper()
 	for line := range strings.SplitSeq(lines, "\n") {
 		command, want, _ := strings.Cut(line, " => ")
+		if command == "~" {
+			a.now += 1000
+			a.maintain()
+			continue
+		}
 		if consumer, ok := strings.CutPrefix(command, "ALL "); ok {
 			command = "XREADGROUP GROUP g " + consumer + " STREAMS jobs >"
 		}
@@ -71,5 +76,13 @@ func (a *applier) expect(t *testing.T, lines string) {
 		if commands.IsError(reply) || want != "" && ids != want {
 			t.Fatalf("%s: got %q", line, reply)
 		}
+	}
+}
+
+func (a *applier) maintain() {
+	for args := a.machine.Maintenance(a.now); args != nil; args = a.machine.Maintenance(a.now) {
+		a.index++
+		a.machine.Begin(a.index, a.now)
+		a.machine.ApplyInternal(commands.Request{Args: args}, 0)
 	}
 }

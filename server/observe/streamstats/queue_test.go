@@ -89,3 +89,26 @@ func TestRetentionThatCannotTakeEffectIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestGroupThatHindersAKeyedStreamIsReported(t *testing.T) {
+	const compacted = "XQ.SET jobs COMPACTBY k COMPACTAFTER 0\n"
+	for lines, want := range map[string]stats.GroupWarning{
+		compacted + "~":                                                  {Stream: "jobs", Group: "g", HoldsCompaction: true},
+		compacted + "ALL c\nXACK jobs g 2 3\n~":                          {Stream: "jobs", Group: "g", HoldsCompaction: true},
+		compacted + "~\nALL c\nXACK jobs g 1\n~":                         {},
+		compacted + "~\nXGROUP DESTROY jobs g":                           {},
+		"XQ.SET jobs COMPACTBY k COMPACTAFTER 9000000000000\n~":          {},
+		"XQ.SET jobs UNIQUEBY k\nXQ.ALTER jobs GROUP g FILTER k a":       {},
+		"XQ.SET jobs UNIQUEBY k\nXQ.ALTER jobs GROUP g FILTER country a": {Stream: "jobs", Group: "g", DisablesUnique: true},
+	} {
+		m := queueWith(t, feature.Newest, "", "aab")
+		m.expect(t, lines)
+		var got stats.GroupWarning
+		for _, w := range (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, FixedLimits: true, MayLag: aMinute}) {
+			got = w
+		}
+		if got != want {
+			t.Errorf("%q: got %+v, want %+v", lines, got, want)
+		}
+	}
+}

@@ -73,6 +73,9 @@ func (r *streamReporter) stream(c chosenStream) stats.Stream {
 	f := stats.Stream{Database: c.db, Name: c.key.Name(), Length: s.Len(), Added: c.added, AddedEver: s.EntriesAdded(), Bytes: s.EntryBytes(), OnDisk: s.Packed().Entries, BytesOnDisk: s.Packed().Bytes, LastOnDisk: s.LastPacked().Ms,
 		First: s.FirstID().Ms, Groups: s.NumGroups(),
 		Scheduled: s.Scheduled().Len(), Settings: commands.RetentionArgs(s.Retention())}
+	if x := s.Index(); x != nil {
+		f.Keys = new(stats.Keys(x.Stats(s.Stream)))
+	}
 	if last, ok := s.LastEntryID(); ok {
 		f.Last = last.Ms
 	}

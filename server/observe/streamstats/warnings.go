@@ -14,8 +14,8 @@ import (
 // maxGroupWarnings limits the groups that GroupWarnings returns.
 const maxGroupWarnings = 100
 
-// GroupWarnings returns the first groups that have parked entries, or need a higher feature level,
-// and the streams whose retention deletes everything or nothing.
+// GroupWarnings returns the first groups that have parked entries, need a higher feature level, or hinder
+// UNIQUEBY or COMPACTBY, and the streams whose retention deletes everything or nothing.
 func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) {
 	last := stats.GroupWarning{Database: keyspace.MaxDatabases} // later streams are not needed
 	compact := func() {
@@ -56,6 +56,13 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		report(name, stats.GroupWarning{Parked: g.Parked(), Outdated: z.view.IsOutdated(s, g)})
 		return true
 	})
+	if x := s.Index(); x != nil && x.Unique {
+		group, filters := s.FiltersBesides(x.UniqueBy)
+		report(group, stats.GroupWarning{DisablesUnique: filters})
+	} else if x != nil {
+		group, holds := x.Holder()
+		report(group, stats.GroupWarning{HoldsCompaction: holds && s.Group([]byte(group)) != nil})
+	}
 }
 
 // retentionBlockedBy returns GroupWarning.RetentionBlockedBy.

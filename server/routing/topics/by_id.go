@@ -63,6 +63,24 @@ func splitByID(c *call) (parts []*part, named merge.Named) {
 	return parts, merge.Named{IDs: ids, Owners: owners}
 }
 
+// planLatest sends each value of an XQ.LATEST to its shard.
+func planLatest(c *call) (*scatter, error) {
+	t, s, named := c.topics[0], new(scatter), merge.Named{}
+	owners := map[int]int{}
+	for _, value := range c.args[2:] {
+		shard := t.ShardOfValue(value)
+		if _, ok := owners[shard]; !ok {
+			owners[shard] = len(s.parts)
+			s.parts = append(s.parts, c.part(c.cmd, t, words(c.args[0], t.keys[shard])))
+		}
+		q := &s.parts[owners[shard]].req
+		q.Args = append(q.Args, value)
+		named.Owners = append(named.Owners, owners[shard])
+	}
+	s.merge = named.Results
+	return s, nil
+}
+
 // shardOfJob returns the shard for XQ.JOB. A name can be in any shard.
 func shardOfJob(t *resolved, _ *commands.Command, args [][]byte) (shard int, ok bool) {
 	return t.ShardOfID(parseID(args[3])), !commands.EqualFold(args[3], "name")

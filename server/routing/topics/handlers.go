@@ -33,6 +33,7 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 		"xq.schedule":                      {single: shardOfEntry, prefersRun: mayBeInOtherShards, run: schedule, dataFrom: 3},
 		"xidmprecord":                      byID(merge.Named.Sum).withDataFrom(2),
 		"xq.job":                           {single: shardOfJob, round: onAllShards(merge.NamedJob)},
+		"xq.latest":                        {round: planLatest, dataFrom: 2},
 		"xq.jobs":                          {round: planJobs},
 		"xq.ack":                           byID(merge.Named.Sum).withDataFrom(3),
 		"xq.nack xq.touch":                 byID(merge.Named.Results).withDataFrom(4),

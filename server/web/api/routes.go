@@ -19,6 +19,7 @@ var Routes = []Route{
 	{"POST /v1/streams/{stream}/entries", "Streams", "Append", "fields"},
 	{"POST /v1/streams/{stream}/batches", "Streams", "AppendBatch", "*"},
 	{"GET /v1/streams/{stream}/entries", "Streams", "Read", ""},
+	{"GET /v1/streams/{stream}/latest", "Streams", "GetLatest", ""},
 	{"DELETE /v1/streams/{stream}/entries/{ids}", "Streams", "DeleteEntries", ""},
 	{"GET /v1/streams/{stream}/follow", "Streams", "Follow", ""},
 	{"POST /v1/streams/{stream}/trim", "Streams", "Trim", "*"},

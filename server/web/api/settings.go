@@ -22,7 +22,18 @@ func (s *streams) GetRetention(ctx context.Context, r *millracev1.GetRetentionRe
 		return nil, err
 	}
 	retention := new(millracev1.Retention)
-	return retention, retentionOptions.decode(info.Settings, retention.ProtoReflect())
+	err = retentionOptions.decode(info.Settings, retention.ProtoReflect())
+	makeTextsValid(retention.ProtoReflect())
+	return retention, err
+}
+
+// makeTextsValid applies textOf to the strings of a message, except for those in lists.
+func makeTextsValid(m protoreflect.Message) {
+	for f, value := range m.Range {
+		if text, ok := value.Interface().(string); ok {
+			m.Set(f, protoreflect.ValueOfString(textOf(text)))
+		}
+	}
 }
 
 func (s *streams) UpdateRetention(ctx context.Context, r *millracev1.UpdateRetentionRequest) (*millracev1.UpdateRetentionResponse, error) {
@@ -35,12 +46,7 @@ func (g *groups) GetSettings(ctx context.Context, r *millracev1.GetSettingsReque
 	if err != nil {
 		return nil, err
 	}
-	m := settings.ProtoReflect()
-	for f, value := range m.Range {
-		if text, ok := value.Interface().(string); ok {
-			m.Set(f, protoreflect.ValueOfString(textOf(text)))
-		}
-	}
+	makeTextsValid(settings.ProtoReflect())
 	for i, filter := range settings.Filter {
 		settings.Filter[i] = textOf(filter)
 	}

@@ -155,7 +155,7 @@ func (r *redriver) send(parts []*redriveRange) error {
 	return nil
 }
 
-var errNotRedriven = errors.New("the group's FILTER would skip them, or another client has removed them")
+var errNotRedriven = errors.New("the group's FILTER would skip them, later entries have replaced them in a compacted stream, or another client has removed them")
 
 // complete repeats XQ.REDRIVE, given its first reply, until the range ends or a call fails.
 func (r *redriver) complete(part *redriveRange, reply *redis.Cmd) (int, error) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -22,7 +23,11 @@ func (r *request) confirmDeletions(database int, command []string) error {
 	if err != nil {
 		return err
 	}
-	excess := r.excess(s, words[2:])
+	next := policyOf(words[2:])
+	if unset := slices.IndexFunc(next, func(option []display.Text) bool { return option[0] == "UNSET" }); unset >= 0 {
+		next = next[:unset]
+	}
+	excess := r.excess(s, slices.Concat(next...))
 	if excess == "" {
 		return nil
 	}

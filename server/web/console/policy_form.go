@@ -107,8 +107,8 @@ func parseName(text string) display.Text {
 // setPolicy sends the command that the form previewed.
 func setPolicy(r *request, p subject) (string, error) {
 	words, err := split(r.PostFormValue("command"))
-	if err != nil || len(words) < 2 || words[0] != "XQ.SET" {
-		return "", errors.New("the form does not contain an XQ.SET command")
+	if err != nil || len(words) < 2 || words[0] != "XQ.SET" && words[0] != "XQ.ALTER" {
+		return "", errors.New("the form does not contain an XQ.SET or XQ.ALTER command")
 	}
 	if err := r.confirmDeletions(p.Database, words); err != nil {
 		return "", err

@@ -57,6 +57,23 @@ func TestConsoleSetsWhatAStreamKeeps(t *testing.T) {
 	}
 }
 
+func TestConsoleFindsAndUnsetsTheKeysOfACompactedStream(t *testing.T) {
+	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	c := nodetest.Dial(t, p)
+	c.Do(t, "XQ.SET prices MAXLEN 9 COMPACTBY sku")
+	c.Do(t, "XADD prices 1-0 sku <b> cents 45")
+	const path, command = "/stream?key=prices", "XQ.ALTER prices UNIQUEBY sku UNSET MAXLEN COMPACTBY"
+	r := p.Reader(t, "")
+	r.Says(r.Open(path, nil), "compacted by sku after 10 min", true)
+	r.Says(r.Open(path+"&latest=%3Cb%3E", nil), `id="k1-0"`, true)
+	r.Says(r.Open(path+"&latest=pear", nil), "This key has no entry", true)
+	r.Says(r.Open(path+"&entries=&tombstone=gone", nil), "TOMBSTONE needs COMPACTBY", true)
+	r.Says(r.Open(path+"&entries=&compact=cents", nil), "This deletes all but the latest entry for each value of the field cents.", true)
+	r.Says(r.Open(path+"&entries=&unique=sku", nil), command, true)
+	r.Says(r.Open("/stream/keep?key=prices", url.Values{"command": {command}, "to": {path}}), "Retention: unlimited; unique jobs by sku", true)
+	r.Says(r.Open(path, nil), "Latest entry by key", false)
+}
+
 // addLetters has the group ledger of payments give up entries, one for each text of its consumer.
 func addLetters(t *testing.T, c *servertest.Client, errors ...string) {
 	t.Helper()

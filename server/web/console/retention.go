@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 )
 
 // describeRetention summarizes a stream's retention and backpressure limits. scope follows each limit on entries or size.
@@ -34,5 +35,23 @@ func describeRetention(p policy, scope string) string {
 	if p.has("REFUSEBYTES") {
 		text = append(text, "rejects writes above "+display.Bytes(p.number("REFUSEBYTES"))+scope)
 	}
-	return strings.Join(text, "; ")
+	return strings.Join(append(text, describeKeys(p)...), "; ")
+}
+
+// describeKeys summarizes UNIQUEBY or COMPACTBY.
+func describeKeys(p policy) (text []string) {
+	if p.has("UNIQUEBY") {
+		text = append(text, "unique jobs by "+p.value("UNIQUEBY", 0).Short())
+	}
+	if p.has("COMPACTBY") {
+		after := display.Short(keyed.DefaultCompactAfter / 1000)
+		if p.has("COMPACTAFTER") {
+			after = p.short("COMPACTAFTER", 0)
+		}
+		text = append(text, "compacted by "+p.value("COMPACTBY", 0).Short()+" after "+after)
+	}
+	if p.has("TOMBSTONE") {
+		text = append(text, "tombstone field "+p.value("TOMBSTONE", 0).Short())
+	}
+	return text
 }

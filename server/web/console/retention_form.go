@@ -20,7 +20,7 @@ type retentionForm struct {
 	Asked   bool   // the user has submitted the form
 	Will    string // describes the retention after the change
 	Deletes string // the entries that the change deletes; "" if there are none
-	Command string // the XQ.SET command; "" if nothing would change
+	Command string // the XQ.SET or XQ.ALTER command; "" if nothing would change
 	Wrong   string // why the command cannot be sent
 }
 
@@ -30,7 +30,7 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 		f.Values = policyOf(s.Settings).fields()
 	}
 	words, err := settingsIn(queueopts.Stream, f.Values)
-	if err := cmp.Or(err, commands.CheckZeroLimits(nil, words)); err != nil {
+	if err := cmp.Or(err, commands.CheckZeroLimits(nil, words), checkKeySettings(words)); err != nil {
 		f.Wrong = "Invalid settings: " + strings.TrimPrefix(err.Error(), "ERR ")
 		return f
 	}
@@ -40,9 +40,30 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 		if f.OnTopic {
 			words = withPerShard(words)
 		}
-		f.Command, f.Wrong = r.preview(append([]display.Text{"XQ.SET", p.Stream}, words...))
+		f.Command, f.Wrong = r.preview(retentionCommand(p.Stream, policyOf(s.Settings), words))
 	}
 	return f
+}
+
+// checkKeySettings rejects a wrong combination of UNIQUEBY, COMPACTBY and their options.
+func checkKeySettings(words []display.Text) error {
+	sticky := slices.DeleteFunc(policyOf(words), func(option []display.Text) bool { return !queueopts.Describe(option[0]).Sticky })
+	return commands.CheckNewSettings(commands.ArgsOf(slices.Concat([]display.Text{"XQ.SET", ""}, slices.Concat(sticky...))))
+}
+
+// retentionCommand returns the command that replaces all settings of a stream. XQ.SET would keep the
+// sticky ones that it omits.
+func retentionCommand(stream display.Text, old policy, words []display.Text) []display.Text {
+	var unset []display.Text
+	for _, option := range old {
+		if !policyOf(words).has(option[0]) {
+			unset = append(unset, option[0])
+		}
+	}
+	if !slices.ContainsFunc(unset, func(token display.Text) bool { return queueopts.Describe(token).Sticky }) {
+		return append([]display.Text{"XQ.SET", stream}, words...)
+	}
+	return slices.Concat([]display.Text{"XQ.ALTER", stream}, words, []display.Text{"UNSET"}, unset)
 }
 
 // Inputs returns the form's fields for the template.

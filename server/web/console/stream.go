@@ -20,6 +20,7 @@ type streamPage struct {
 	Memory   int64
 	Zone     string // time zone of the times on the page
 	Search   *search
+	Lookup   *keyLookup  // nil unless the stream is compacted
 	MaySet   bool        // the user may change the policies of groups
 	Form     *policyForm // for the selected group
 	Retain   *retentionForm
@@ -57,6 +58,7 @@ func loadStream(r *request) (string, any, error) {
 			r.newTrend("Size", lastStep, false, past.Streams[0].Bytes.At(past), plot.Plot{Unit: plot.Bytes})...)
 	}
 	page.Memory, _ = r.do("MEMORY", "USAGE", p.Stream).Int64() // the user may lack permission
+	page.Lookup = r.keyLookup(p, s)
 	if page.Search, err = r.runSearch(p); err != nil {
 		return "", nil, err
 	}

@@ -1,0 +1,126 @@
+package commands
+
+import (
+	"errors"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyed"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+const (
+	// minIndexBudget is the budget of a stream that shares its log entry with many others.
+	minIndexBudget = 64
+	// groupsPerUnit is how many groups can be asked about an entry at the cost of one more entry.
+	groupsPerUnit = 8
+	// sweptPerStep is how many keys a step visits to free memory.
+	sweptPerStep = 4096
+)
+
+var errIndexing = errors.New("TRYAGAIN the stream is still being indexed for COMPACTBY: XQ.INFO shows the progress")
+
+// indexStep returns a step for the index of one among several streams.
+func indexStep(s *keyspace.StreamValue, entries *streams.Stream, now int64, among int) *keyed.Step {
+	return &keyed.Step{
+		Stream: entries, Now: now, NeedCost: s.NumGroups() / groupsPerUnit,
+		Budget: s.Index().Budget(max(keyed.StepBudget/among, minIndexBudget), entries),
+		Need:   func(id streams.ID) (keyed.Need, string) { return needOfEntry(s, id) },
+	}
+}
+
+// needOfEntry returns whether a group has yet to acknowledge or pass an entry, and its name.
+func needOfEntry(s *keyspace.StreamValue, id streams.ID) (need keyed.Need, group string) {
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		_, pending := g.Get(id)
+		switch undelivered := g.LastID().Less(id) && !g.Rules().Done(id); {
+		case undelivered && !g.Rules().Examined(id):
+			need, group = keyed.NeededFromHere, name
+		case need == keyed.Unneeded && (pending || undelivered):
+			need, group = keyed.Needed, name
+		}
+		return need != keyed.NeededFromHere
+	})
+	return need, group
+}
+
+// maintainIndex runs a step of the background work for UNIQUEBY or COMPACTBY. It returns when to run
+// again, or 0 for never.
+func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenance) (next int64) {
+	x := s.Index()
+	if x == nil {
+		return 0
+	}
+	step := indexStep(s, s.Stream, c.Now, t.streams)
+	switch {
+	case x.Unique:
+		next = freeClosedJobs(c, s, step)
+	case t.unreadable:
+		next = c.Now + rulesAfterError
+	case x.Building():
+		next = buildIndex(c, s, step.Budget)
+	default:
+		next = compact(c, name, s, step)
+	}
+	if x.Sweep(sweptPerStep) {
+		return c.Now
+	}
+	return next
+}
+
+// buildIndex indexes entries up to the first lost one. It cannot skip that: an older entry of its key
+// would count as the latest.
+func buildIndex(c *Call, s *keyspace.StreamValue, budget keyed.Budget) (next int64) {
+	build := func() error {
+		s.Index().Build(s.Stream, budget)
+		return nil
+	}
+	if !c.packs.lost.declared() {
+		_ = build() // it returns no error
+	} else if untilLoss(c, build) != nil {
+		return c.Now + rulesAfterError
+	}
+	return c.Now
+}
+
+func compact(c *Call, name []byte, s *keyspace.StreamValue, step *keyed.Step) (next int64) {
+	deleted, next := s.Index().Compact(step)
+	if len(deleted) > 0 {
+		streams.DropAll(s.Stream, deleted)
+		noteTrimmed(c, name)
+	}
+	return next
+}
+
+// prefetchIndex prefetches what maintainIndex reads. s may be nil.
+func prefetchIndex(pr *Prefetcher, s *keyspace.StreamValue, among int) {
+	if s == nil || s.Index() == nil || s.Index().Unique {
+		return
+	}
+	pr.inStep = true
+	step := indexStep(s, pr.watched(s), pr.now, among)
+	step.Budget = step.Budget.Doubled()
+	if !s.Index().Building() {
+		s.Index().PrefetchCompact(step)
+		return
+	}
+	pr.untilLoss(func() { s.Index().PrefetchBuild(step.Stream, step.Budget) })
+}
+
+// isReplaced reports whether a compacted stream has another entry than that of a dead letter as the
+// latest of its key, or none. A redrive would then undo a later change.
+func isReplaced(s *keyspace.StreamValue, l deadLetter) (bool, error) {
+	x := s.Index()
+	if x == nil || !x.Compacts {
+		return false, nil
+	}
+	key, ok := x.KeyOf(l.fields)
+	switch {
+	case !ok:
+		return false, nil
+	case x.Building():
+		return false, errIndexing
+	}
+	id, _ := x.Latest(key)
+	return id != l.id || !isOriginal(s, l), nil
+}

@@ -1,0 +1,55 @@
+package commands
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
+)
+
+var errTombstoneIsKey = errors.New("ERR TOMBSTONE must name another field than COMPACTBY, or every entry would delete its key")
+
+// retentionFor returns the settings of a stream after an XQ.SET with some options, which keeps the
+// sticky settings that it omits. old may be nil.
+func retentionFor(old *keyspace.Retention, options [][]byte) (*keyspace.Retention, error) {
+	if _, err := parseRetention(options); err != nil {
+		return nil, err
+	}
+	given, _ := splitOptions(options, queueopts.Stream)
+	var kept []string
+	for _, o := range queueopts.Stream {
+		isNamed := func(option [][]byte) bool { return queueopts.Stream.Find(string(option[0])) == o }
+		if o.Sticky && old != nil && !slices.ContainsFunc(given, isNamed) {
+			kept = appendSetting(kept, o, old, &retainAll)
+		}
+	}
+	all := slices.Concat(options, ArgsOf(kept))
+	if _, err := parseRetention(all); err != nil {
+		return nil, fmt.Errorf("%w: XQ.SET keeps the stream's %s, so remove it with XQ.ALTER and UNSET", err, kept[0])
+	}
+	return parseCompleteRetention(all)
+}
+
+// parseCompleteRetention is like parseRetention for all options that a stream will have.
+func parseCompleteRetention(options [][]byte) (*keyspace.Retention, error) {
+	r, err := parseRetention(options)
+	if r == nil {
+		return nil, err
+	}
+	isSet := func(o *queueopts.Option) bool { return appendSetting(nil, o, r, &retainAll) != nil }
+	if err := checkCombination(queueopts.Stream.Where(isSet)); err != nil {
+		return nil, err
+	}
+	if r.Keys.HasTombstone && r.Keys.Tombstone == r.Keys.CompactBy {
+		return nil, errTombstoneIsKey
+	}
+	return r, nil
+}
+
+// changeRetention sets the settings of a stream, which came from StreamForWrite.
+func changeRetention(c *Call, s *keyspace.StreamValue, r *keyspace.Retention) {
+	closeOldJobs(c, s)
+	s.SetRetention(r)
+}

@@ -1,0 +1,73 @@
+package keyspace
+
+import (
+	"github.com/millrace-io/millrace/internal/state/keyed"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// The methods in this file hide those of the embedded stream that delete entries, so that no caller
+// can leave the index by key out of date.
+
+// Index returns the index by key, or nil if the stream has neither UNIQUEBY nor COMPACTBY. It may be
+// modified if the stream came from StreamForWrite or PutStream.
+func (s *StreamValue) Index() *keyed.Index { return s.index }
+
+// Delete is streams.Stream.Delete.
+func (s *StreamValue) Delete(id streams.ID) bool { return s.unindexIf(s.Stream.Delete(id), id) }
+
+// Drop is streams.Stream.Drop.
+func (s *StreamValue) Drop(id streams.ID) bool { return s.unindexIf(s.Stream.Drop(id), id) }
+
+func (s *StreamValue) unindexIf(deleted bool, id streams.ID) bool {
+	if deleted && s.index != nil {
+		s.index.Remove(id)
+	}
+	return deleted
+}
+
+// DropPack is streams.Stream.DropPack.
+func (s *StreamValue) DropPack(first streams.ID) {
+	if s.index != nil {
+		s.index.RemoveRange(first, s.PacksBetween(first, first)[0].Last)
+	}
+	s.Stream.DropPack(first)
+}
+
+// Trim is streams.Stream.Trim. It also covers a preceding streams.TrimPacks.
+func (s *StreamValue) Trim(t streams.Trim, lim streams.Limits) (removed uint64) {
+	removed = s.Stream.Trim(t, lim)
+	if s.index != nil {
+		last := streams.MaxID
+		if s.Len() > 0 {
+			last, _ = s.FirstID().Prev()
+		}
+		s.index.RemoveRange(streams.MinID, last)
+	}
+	return removed
+}
+
+// TrimEntries is streams.Stream.TrimEntries.
+func (s *StreamValue) TrimEntries(t streams.Trim, lim streams.Limits, upTo streams.ID, shouldRemove func(streams.ID) bool) (removed uint64) {
+	return s.Stream.TrimEntries(t, lim, upTo, func(id streams.ID) bool { return s.unindexIf(shouldRemove(id), id) })
+}
+
+// CloseJobs closes the open jobs up to an ID, if the stream has UNIQUEBY.
+func (s *StreamValue) CloseJobs(upTo streams.ID) {
+	if s.index != nil && s.index.Unique {
+		s.index.RemoveRange(streams.MinID, upTo)
+	}
+}
+
+// resetIndex gives the stream a new index, after its entries were replaced.
+func (s *StreamValue) resetIndex() {
+	if s.index != nil {
+		s.index = keyed.New(s.index.Settings, s.Stream)
+	}
+}
+
+func (s *StreamValue) checkIndex() error {
+	if s.index == nil {
+		return nil
+	}
+	return s.index.Check(s.Stream)
+}
