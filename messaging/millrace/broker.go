@@ -30,6 +30,14 @@ type Broker struct {
 	// MaxBytes is like MaxLen, for the stored size. At Refuse messages or RefuseBytes, a topic rejects
 	// new messages, and Producer retries them. Redis supports none of the three.
 	MaxBytes, Refuse, RefuseBytes int64
+	// UniqueBy names a field: "key" for Message.Key, or a header. Publishing adds nothing while a message
+	// with the same value waits for its first delivery. It needs Millrace 0.7.
+	UniqueBy string
+	// CompactBy names a field too. A topic then keeps only the latest message for each value, those that
+	// are younger than CompactAfter (0 means 10 minutes), and those that a group still needs. A message
+	// with the header that Tombstone names deletes its key. They need Millrace 0.7, and exclude UniqueBy.
+	CompactBy, Tombstone string
+	CompactAfter         time.Duration
 	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
 	// up to 256, and needs Millrace 0.4.0 on every node. Message.Key selects the shard. Existing topics are used as they are, with or
 	// without Shards. Limits of length and size apply to each shard.
@@ -202,6 +210,9 @@ func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic st
 	if err := b.setRetention(ctx, has, topic, l); err != nil {
 		return l, b.Failure(err)
 	}
+	if err := b.setKeys(ctx, has, topic); err != nil {
+		return l, b.Failure(err)
+	}
 	if err := b.setDeduplication(ctx, has, topic, l); err != nil {
 		return l, b.Failure(err)
 	}
@@ -233,6 +244,30 @@ func (b *Broker) setRetention(ctx context.Context, has *capabilities, topic stri
 		return nil
 	}
 	return b.client.Do(ctx, append([]any{"XQ.SET", topic}, limits...)...).Err()
+}
+
+// setKeys sends UniqueBy or the settings of compaction, and keeps the topic's others.
+func (b *Broker) setKeys(ctx context.Context, has *capabilities, topic string) error {
+	var options []any
+	for _, o := range [][2]string{{"UNIQUEBY", b.UniqueBy}, {"COMPACTBY", b.CompactBy}, {"TOMBSTONE", b.Tombstone}} {
+		if o[1] != "" {
+			options = append(options, o[0], o[1])
+		}
+	}
+	if b.CompactAfter > 0 {
+		options = append(options, "COMPACTAFTER", millis(b.CompactAfter))
+	}
+	switch {
+	case options == nil:
+		return nil
+	case !has.keys:
+		return fmt.Errorf("%w: UniqueBy and CompactBy need Millrace 0.7, at feature level 7", errors.ErrUnsupported)
+	}
+	err := b.client.Do(ctx, append([]any{"XQ.ALTER", topic}, options...)...).Err()
+	if errcode.Is(err, errcode.NoSuchKey) {
+		return b.client.Do(ctx, append([]any{"XQ.SET", topic}, options...)...).Err()
+	}
+	return err
 }
 
 // millis rounds up, because 0 turns a setting off.

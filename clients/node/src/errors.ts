@@ -108,12 +108,12 @@ export function isUnsupported(error: unknown): boolean {
   return /^ERR .*(unknown command|syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))
 }
 
-/** Explains the error of a server that lacks a feature of 0.6. Returns any other error unchanged. */
-export function needingUpgrade(feature: string, error: unknown): unknown {
+/** Explains the error of a server that lacks a feature of a level. Returns any other error unchanged. */
+export function needingUpgrade(feature: string, error: unknown, level = 6): unknown {
   if (!isUnsupported(error)) {
     return error
   }
-  return new Error(`${feature} needs Millrace 0.6, at feature level 6: ${textOf(error)}`, { cause: error })
+  return new Error(`${feature} needs Millrace 0.${level}, at feature level ${level}: ${textOf(error)}`, { cause: error })
 }
 
 /** Throws the error, unless it means that the stream or the group does not exist. */

@@ -91,6 +91,9 @@ export class Group {
         const dead = String(words[words.indexOf('DEADLETTER') + 2])
         error.message += `: the worker also needs write access to the dead-letter queue "${dead}"`
       }
+      if (words === this.#retention && this.#named.retention?.uniqueBy !== undefined) {
+        throw needingUpgrade('the option uniqueBy', error, 7)
+      }
       const option = (['history', 'historyBytes'] as const).find(name => this.#named[name] !== undefined)
       throw option ? needingUpgrade(`the option ${option}`, error) : error
     }

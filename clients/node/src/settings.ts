@@ -57,6 +57,8 @@ export interface Retention {
   refuse?: number
   /** Rejects new jobs with FULL while the stream has this size. */
   refuseBytes?: number
+  /** Adds no job while another with the same value in this field waits. Needs Millrace 0.7. */
+  uniqueBy?: string
 }
 
 /** For each option, a function that checks it and returns its values. Its word is its name in capitals. */
@@ -85,6 +87,7 @@ const STREAM: Table = {
   maxBytes: checkLimit,
   refuse: checkCount,
   refuseBytes: checkCount,
+  uniqueBy: checkName,
 }
 
 export const GROUP_SETTINGS = [...Object.keys(GROUP), 'maxAttempts', 'deadLetter', 'exclusive', 'retention', 'perShard']

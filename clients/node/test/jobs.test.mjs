@@ -250,7 +250,7 @@ describe('handlers', concurrently, () => {
   })
 
   test('options set the rules and the retention', async t => {
-    const retention = { maxLen: 0, maxBytes: 9000, refuse: 7, refuseBytes: 8000 }
+    const retention = { maxLen: 0, maxBytes: 9000, refuse: 7, refuseBytes: 8000, uniqueBy: 'doc' }
     const rules = { fairBy: 'tenant', keyLimit: 2, maxInFlight: 3, keyRate: [4, 500], expire: history, consumerIdle: 70_000 }
     await openQueue(t, 'rules').add({ n: 1 })
     await startWorker(t, 'rules', { ...rules, retention, maxAttempts: 2 }).next()

@@ -130,9 +130,9 @@ class SettingsTest(Case):
         with self.assertRaisesRegex(redis.ResponseError, "per_shard"):
             await self.settings_after(**options)
         stream, group = await self.settings_after(
-            **options, per_shard=True, retention=millrace.Retention(max_len=0, refuse=8)
+            **options, per_shard=True, retention=millrace.Retention(max_len=0, refuse=8, unique_by="tenant")
         )
-        self.assertIn("MAXLEN 0 ACKED REFUSE 8", stream)
+        self.assertIn("MAXLEN 0 ACKED REFUSE 8 UNIQUEBY tenant", stream)
         self.assertIn("MAXINFLIGHT 3 CONSUMERIDLE 3600000", group)
         self.assertIn("FAIRBY tenant KEYLIMIT 2 RATE 4 1000 KEYRATE 5 2000 EXPIRE 6000", group)
 

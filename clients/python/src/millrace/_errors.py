@@ -76,8 +76,9 @@ def is_unsupported(error: BaseException) -> bool:
     return isinstance(error, redis.ResponseError) and _UNSUPPORTED.search(str(error)) is not None
 
 
-def needs_upgrade(feature: str) -> redis.ResponseError:
-    return redis.ResponseError(f"{feature} needs Millrace 0.6: upgrade all nodes, and run millrace cluster upgrade")
+def needs_upgrade(feature: str, version: str = "0.6") -> redis.ResponseError:
+    advice = "upgrade all nodes, and run millrace cluster upgrade"
+    return redis.ResponseError(f"{feature} needs Millrace {version}: {advice}")
 
 
 def backoff() -> Iterator[float]:

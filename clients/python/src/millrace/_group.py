@@ -73,7 +73,7 @@ class Group:
             created = False
             self._is_creating = False
             if self._settings.retention:
-                await self._reads.call(["XQ.ALTER", self._stream, *self._settings.retention])
+                await self._alter_stream()
         except redis.ResponseError as error:
             name_key(error, self._stream)
             if created and not is_transient(error):  # below feature level 5, the server checks no values in advance
@@ -95,6 +95,14 @@ class Group:
                 raise
             return False
         return True
+
+    async def _alter_stream(self) -> None:
+        try:
+            await self._reads.call(["XQ.ALTER", self._stream, *self._settings.retention])
+        except redis.ResponseError as error:
+            if "UNIQUEBY" in self._settings.retention and is_unsupported(error):
+                raise needs_upgrade("the option unique_by", "0.7") from error
+            raise
 
     async def _alter(self, group: str, options: Command) -> None:
         try:

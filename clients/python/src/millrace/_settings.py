@@ -20,6 +20,8 @@ class Retention:
     refuse: int | None = None
     """At this many entries, add fails with FULL."""
     refuse_bytes: int | None = None
+    unique_by: str | None = None
+    """Adds no job while another with the same value in this field waits. Needs Millrace 0.7."""
 
 
 def _ack_wait(name: str, value: Duration) -> int:
@@ -67,6 +69,7 @@ _CONVERTERS: dict[str, Callable[[str, Any], Any]] = {
     "rate": _rate,
     "refuse": check_count,
     "refuse_bytes": check_count,
+    "unique_by": check_name,
 }
 
 
