@@ -213,7 +213,8 @@ func (q *jobQueue) startStandalone() {
 	q.restart()
 }
 
-func (q *jobQueue) create(shards int) {
+// start starts the nodes, and creates the stream or topic with a plain group.
+func (q *jobQueue) start(shards int) {
 	q.w.parts = 2
 	q.w.trace.setWatch(q.noteElection)
 	if q.cluster {
@@ -225,6 +226,10 @@ func (q *jobQueue) create(shards int) {
 		q.do("XQ.TOPIC jobs SHARDS %d KEY k", shards)
 	}
 	q.do("XGROUP CREATE jobs g 0 MKSTREAM")
+}
+
+func (q *jobQueue) create(shards int) {
+	q.start(shards)
 	for range 3 {
 		q.workers = append(q.workers, &jobWorker{name: q.newName()})
 	}

@@ -71,6 +71,11 @@ func searches() ([]search, error) {
 		}},
 		{"damaged packs", []test{{pkgDir: "integration/damage", run: "^TestOperatorLosesOnlyTheDamagedEntries$", args: "-seed=% -seeds=20"}}},
 		{"conservation of jobs", []test{{pkgDir: "integration/sim", run: "^TestJobsAreConserved$", args: "-seed=% -job-steps=3000"}}},
+		{"keyed streams", []test{
+			{pkgDir: "integration/sim", run: "^TestKeyed", args: "-seed=% -job-steps=2000"},
+			{pkgDir: "internal/state/keyed", run: "^TestIndexAgreesWithModel$", args: "-seed=%"},
+			{pkgDir: "commands", run: "^Test(EachDuplicateIsCovered|ReadersRebuild)", args: "-rapid.seed=% -rapid.checks=1000"},
+		}},
 		{"chaos across takeovers", []test{{pkgDir: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3 -topics"}}},
 		{"archive and standby", []test{{pkgDir: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NoSplitBrain|PromoteWaitsForSilence|DemotionWithoutABucket|PausedArchiveHasANamedGap)$", args: "-seed=%"}}},
 		{"everything on", []test{
