@@ -11,11 +11,13 @@ import (
 
 const (
 	// minIndexBudget is the budget of a stream that shares its log entry with many others.
-	minIndexBudget = 64
+	minIndexBudget = 32
+	// indexPause is the time between two steps while clients write, in ms. Each step delays them.
+	indexPause = 3
 	// groupsPerUnit is how many groups can be asked about an entry at the cost of one more entry.
 	groupsPerUnit = 8
 	// sweptPerStep is how many keys a step visits to free memory.
-	sweptPerStep = 4096
+	sweptPerStep = 2048
 )
 
 var errIndexing = errors.New("TRYAGAIN the stream is still being indexed for COMPACTBY: XQ.INFO shows the progress")
@@ -63,7 +65,10 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 		next = compact(c, name, s, step)
 	}
 	if x.Sweep(sweptPerStep) {
-		return c.Now
+		next = c.Now
+	}
+	if next == c.Now && t.busy {
+		return c.Now + indexPause
 	}
 	return next
 }

@@ -149,6 +149,7 @@ type streamMaintenance struct {
 	unresolved *scheduled.Entry // an entry of the current stream whose rule the leader could not evaluate
 
 	streams    int  // how many streams share the budget for delivery rules
+	busy       bool // clients have written since the previous maintenance; only for scheduling
 	unreadable bool // the current stream has unreadableMark
 }
 
@@ -157,6 +158,7 @@ type streamMaintenance struct {
 // entry is due again immediately.
 func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
 	t := &streamMaintenance{forget: maxForgotten, records: maxExpiredRecords, entries: maxScheduled, bytes: maxScheduledBytes, streams: len(args) / 2, crons: crons}
+	t.busy, m.busy = m.busy, false
 	for ; len(args) >= 2; args = args[2:] {
 		db, marked := strings.CutPrefix(string(args[0]), unreadableMark)
 		t.unreadable = marked

@@ -4,13 +4,13 @@ import "github.com/millrace-io/millrace/streams"
 
 // What work costs. These numbers decide where a step ends, so they are part of the replicated behavior.
 const (
-	// StepBudget is about half a millisecond of work. The unit is one small entry.
-	StepBudget = 1024
+	// StepBudget is about a quarter of a millisecond of work. The unit is one small entry.
+	StepBudget = 256
 
 	costBlock    = 16  // a cold block whose IDs are loaded
 	bytesPerUnit = 256 // of an entry that is hashed or loaded
 	// maxOverdraft limits the work that a step adds to keep up with the producers.
-	maxOverdraft = 32 * StepBudget
+	maxOverdraft = 1 << 15
 )
 
 // Budget bounds a step.

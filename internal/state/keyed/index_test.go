@@ -258,7 +258,7 @@ func TestBuildKeepsUpWithProducers(t *testing.T) {
 	}
 	s.index = keyed.New(compacted, s.stream)
 	for steps := 0; s.index.Building(); steps++ {
-		if steps == 20 {
+		if steps == 60 {
 			t.Fatalf("after %d steps: %+v", steps, s.index.Stats(s.stream))
 		}
 		for i := range 2 * keyed.StepBudget {

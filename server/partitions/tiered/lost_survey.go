@@ -89,7 +89,7 @@ func (p *Packer) survey() *survey {
 		return isLost && s.blocks[recordOf(h)] == nil
 	}
 	for r, v := range views {
-		if plan := planRuns(v, maxPlanned, 1, commands.MaxPackRanges, salvageable); len(plan) > 0 {
+		if plan := planRuns(v, maxPlanned, 1, commands.MaxPackRanges, maxMerged, salvageable); len(plan) > 0 {
 			s.salvage[r] = plan
 		}
 	}

@@ -25,6 +25,10 @@ const (
 	fewBlocks  = 4
 	// rewrittenAtOnce is the approximate number of bytes that one log entry reads from packs.
 	rewrittenAtOnce = 4 << 20
+	// A pass that need not hurry reads only rewrittenGently for each log entry, which then delays
+	// clients by about a millisecond. After each, it rests gentleRest times as long as that took.
+	rewrittenGently = 256 << 10
+	gentleRest      = 2
 )
 
 // rewriter moves entries out of their packs: to reclaim disk space, to merge small blocks, or back to memory.
@@ -45,6 +49,9 @@ type conditions struct {
 	unpacks    bool
 	scarce     bool // Space.Scarce
 }
+
+// gentle reports whether a pass has time: no load adds garbage, and neither memory nor space is short.
+func (c conditions) gentle() bool { return c.quiet && !c.fragmented && !c.unpacks && !c.scarce }
 
 type passResult struct {
 	conditions
@@ -120,8 +127,16 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 			if limit < min(plan[0].bytes, rewrittenAtOnce) || limit == 0 {
 				break
 			}
+			gentle := now.gentle() && w.Packer.packed() == w.packed
+			if gentle {
+				limit = min(limit, rewrittenGently)
+			}
 			var done bool
+			started := time.Now()
 			plan, done = w.rewrite(ctx, r, plan, limit, toMemory)
+			if gentle && len(plan) > 0 {
+				syncx.Sleep(ctx, gentleRest*time.Since(started))
+			}
 			result.rewritten = result.rewritten || done
 		}
 	}
@@ -169,6 +184,10 @@ func (w *rewriter) plan(now conditions, toMemory bool) (map[*Replica][]plannedRa
 	if toMemory {
 		maxBlocks = 1
 	}
+	maxBytes := int64(maxMerged)
+	if now.gentle() {
+		maxBytes = rewrittenGently
+	}
 	all := now.unpacks
 	wanted := func(h streams.Held) bool { return all || used[h.Number()].sparse }
 	small := func(h streams.Held) bool { return h.Occupied < smallBlock && !wanted(h) }
@@ -181,10 +200,10 @@ func (w *rewriter) plan(now conditions, toMemory bool) (map[*Replica][]plannedRa
 	any, plans := all || used.mark(sparse, w.space.Rewrite), map[*Replica][]plannedRange{}
 	for r, v := range views {
 		if !toMemory && !now.scarce { // merging creates garbage
-			plans[r] = planRuns(v, maxPlanned/len(views)/fewBlocks, minBlocks, maxBlocks, small)
+			plans[r] = planRuns(v, maxPlanned/len(views)/fewBlocks, minBlocks, maxBlocks, maxMerged, small)
 		}
 		if any {
-			plans[r] = append(plans[r], planRuns(v, 2*maxPlanned, 1, maxBlocks, wanted)...)
+			plans[r] = append(plans[r], planRuns(v, 2*maxPlanned, 1, maxBlocks, maxBytes, wanted)...)
 		}
 	}
 	return plans, len(sparse) > 0

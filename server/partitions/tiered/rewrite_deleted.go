@@ -161,7 +161,7 @@ func (w *rewriter) rewriteAll(ctx context.Context, r *Replica, dirty map[streams
 			return errNoSpace
 		}
 		marked := func(h streams.Held) bool { return left[h.Number()] != nil && left[h.Number()].sparse }
-		plan := planRuns(v, 2*maxPlanned, 1, commands.MaxPackRanges, marked)
+		plan := planRuns(v, 2*maxPlanned, 1, commands.MaxPackRanges, maxMerged, marked)
 		for len(plan) > 0 && ctx.Err() == nil {
 			if w.o.Node.CopySpace().Rewrite < plan[0].bytes { // other leaders write to this disk too
 				return errNoSpace

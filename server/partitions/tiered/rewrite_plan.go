@@ -124,8 +124,8 @@ type plannedRange struct {
 	bytes  int64
 }
 
-// planRuns returns up to limit runs of wanted blocks, each with minBlocks to maxBlocks.
-func planRuns(v *keyspace.View, limit, minBlocks, maxBlocks int, wanted func(streams.Held) bool) (plan []plannedRange) {
+// planRuns returns up to limit runs of wanted blocks, each with minBlocks to maxBlocks, and about maxBytes at most.
+func planRuns(v *keyspace.View, limit, minBlocks, maxBlocks int, maxBytes int64, wanted func(streams.Held) bool) (plan []plannedRange) {
 	var run plannedRange
 	end := func() {
 		if run.blocks >= minBlocks {
@@ -135,7 +135,7 @@ func planRuns(v *keyspace.View, limit, minBlocks, maxBlocks int, wanted func(str
 	}
 	v.EachPack(func(name keyspace.StreamName, h streams.Held) bool {
 		selected := wanted(h)
-		if !selected || name != run.StreamName || run.blocks == maxBlocks || run.bytes >= maxMerged {
+		if !selected || name != run.StreamName || run.blocks == maxBlocks || run.bytes >= maxBytes {
 			end()
 		}
 		if !selected {
