@@ -19,6 +19,7 @@ func cases() []*testCase {
 	all = append(all, queueCases()...)
 	all = append(all, ruleCases()...)
 	all = append(all, jobCases()...)
+	all = append(all, keyedCases()...)
 	all = append(all, topicCases()...)
 	all = append(all, topicCostCases()...)
 	all = append(all, monitoringCases()...)

@@ -167,6 +167,11 @@ func publishWindow(js nats.JetStreamContext, subject string, n, depth int) error
 }
 
 func publishValues(js nats.JetStreamContext, subject string, n, depth int, value func() []byte) error {
+	return publishEach(js, n, depth, func(int) (string, []byte) { return subject, value() })
+}
+
+// publishEach publishes n messages, with at most depth of them unacknowledged.
+func publishEach(js nats.JetStreamContext, n, depth int, message func(i int) (subject string, value []byte)) error {
 	window := make([]nats.PubAckFuture, 0, depth)
 	for i := range n {
 		if len(window) == depth {
@@ -175,7 +180,7 @@ func publishValues(js nats.JetStreamContext, subject string, n, depth int, value
 			}
 			window = window[:0]
 		}
-		f, err := js.PublishAsync(subject, value())
+		f, err := js.PublishAsync(message(i))
 		if err != nil {
 			return fmt.Errorf("message %d: %w", i, err)
 		}
