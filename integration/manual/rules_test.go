@@ -24,7 +24,7 @@ func TestSessionsOfDeliveryRules(t *testing.T) {
 	t.Parallel()
 	target := must.Get(commandstest.DialTarget(node.NewServer(t, t.TempDir()).Addr))(t)
 	defer target.Close()
-	for _, name := range []string{"routing", "tenants"} {
+	for _, name := range []string{"routing", "tenants", "unique-jobs", "compaction"} {
 		session, path := "== "+name+"\n", filepath.Join(t.TempDir(), name+".txt")
 		for line := range strings.Lines(string(must.Get(os.ReadFile("../../docs/build/" + name + ".md"))(t))) {
 			if text, is := strings.CutPrefix(line, "    "); is {
