@@ -58,14 +58,13 @@ func queueWith(t *testing.T, level uint32, settings, values string) *applier {
 var entryID = regexp.MustCompile(`\d+-\d+`)
 
 // expect runs one command per line, and checks the IDs in its reply if they follow "=>".
-// "ALL c" reads all jobs as the consumer c, and "~" runs the maintenance that is due a second later.
+// "ALL c" reads all jobs as the consumer c, and "~" runs the maintenance of the next second.
 func (a *applier) expect(t *testing.T, lines string) {
 	t.Helper()
 	for line := range strings.SplitSeq(lines, "\n") {
 		command, want, _ := strings.Cut(line, " => ")
 		if command == "~" {
-			a.now += 1000
-			a.maintain()
+			a.maintainFor(1000)
 			continue
 		}
 		if consumer, ok := strings.CutPrefix(command, "ALL "); ok {
@@ -79,10 +78,12 @@ func (a *applier) expect(t *testing.T, lines string) {
 	}
 }
 
-func (a *applier) maintain() {
-	for args := a.machine.Maintenance(a.now); args != nil; args = a.machine.Maintenance(a.now) {
-		a.index++
-		a.machine.Begin(a.index, a.now)
-		a.machine.ApplyInternal(commands.Request{Args: args}, 0)
+func (a *applier) maintainFor(ms int64) {
+	for end := a.now + ms; a.now < end; a.now += 100 {
+		for args := a.machine.Maintenance(a.now); args != nil; args = a.machine.Maintenance(a.now) {
+			a.index++
+			a.machine.Begin(a.index, a.now)
+			a.machine.ApplyInternal(commands.Request{Args: args}, 0)
+		}
 	}
 }
