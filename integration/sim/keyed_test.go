@@ -62,7 +62,9 @@ func (s *keyedStream) repeat(actions ...func()) {
 
 func (s *keyedStream) pick(from ...string) string { return oneOf(s.jobQueue, from...) }
 
-func (s *keyedStream) pass() { s.sleep(oneOf[time.Duration](s.jobQueue, 10, 300, 1200) * time.Millisecond) }
+func (s *keyedStream) pass() {
+	s.sleep(oneOf[time.Duration](s.jobQueue, 10, 300, 1200) * time.Millisecond)
+}
 
 func (s *keyedStream) consume() { s.readAs(s.pick(keyedGroups...), 3) }
 
