@@ -285,6 +285,14 @@ func (m *queueMachine) offloadJobs(blockBytes int) {
 	m.attachPacks()
 }
 
+// nextStep returns the maintenance that is due, or will be after the pause between two steps.
+func (m *queueMachine) nextStep() [][]byte {
+	if m.machine.Maintenance(m.now) == nil {
+		m.now += 10
+	}
+	return m.machine.Maintenance(m.now)
+}
+
 // coldFeed returns a machine with 3,000 entries of 1 KB on disk, whose keys repeat after 100.
 func coldFeed(t *testing.T) *queueMachine {
 	m := &queueMachine{applier: newApplier()}
@@ -301,7 +309,7 @@ func TestIndexAndCompactionNeverWaitForTheDisk(t *testing.T) {
 	m := coldFeed(t)
 	m.machine.OnWait(func(func()) { t.Error("the partition waits for the disk") })
 	steps := 0
-	for args := m.machine.Maintenance(m.now); args != nil; args = m.machine.Maintenance(m.now) {
+	for args := m.nextStep(); args != nil; args = m.nextStep() {
 		r := commands.Request{Args: args}
 		for load := m.machine.Missing(r, m.now); load != nil; load = m.machine.Missing(r, m.now) {
 			must.OK(t, load())
@@ -317,7 +325,7 @@ func TestIndexAndCompactionNeverWaitForTheDisk(t *testing.T) {
 
 func TestLatestLoadsOneBlockAndDeletionsNoEntries(t *testing.T) {
 	m := coldFeed(t)
-	m.expect(t, "XQ.ALTER jobs COMPACTAFTER 9000000000000\nPASS 0")
+	m.expect(t, "XQ.ALTER jobs COMPACTAFTER 9000000000000\nPASS 0\nPASS 10")
 	m.internal(fmt.Sprint("repack ", commands.BlockBytes, " 0 jobs 0-0 ", streams.MaxID))
 	m.attachPacks()
 	before := m.packer.Loads + m.packer.Expected
@@ -339,7 +347,7 @@ func TestIndexWaitsAtLostEntries(t *testing.T) {
 	loss.IDs = false
 	m.packer.Lost = loss.Covers
 	maintain := func() {
-		for args := m.machine.Maintenance(m.now); args != nil; args = m.machine.Maintenance(m.now) {
+		for args := m.nextStep(); args != nil; args = m.nextStep() {
 			must.OK(t, m.applyWithLoss(commands.Request{Args: args}, loss))
 		}
 	}
