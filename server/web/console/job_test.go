@@ -124,7 +124,8 @@ func TestConsoleRetriesJobs(t *testing.T) {
 
 func TestConsoleShowsMessagesInListsAndTracesOnPages(t *testing.T) {
 	_, c, r := jobConsole(t, " HISTORY 600000")
-	for id, file := range map[string]string{"5-0": "mail.js", "6-0": "sms.js"} {
+	for _, job := range [][2]string{{"5-0", "mail.js"}, {"6-0", "sms.js"}} {
+		id, file := job[0], job[1]
 		c.Expect(t, "XADD s "+id+" f v\nXREADGROUP GROUP g ann STREAMS s >")
 		must.OK(t, c.Send([]string{"XQ.NACK", "s", "g", "ann", "FATAL", "IDS", "1", id, "ERROR", "no route\n    at send (<hr>" + file + ")\nCaused by: Error: reset"}))
 		c.ExpectNext(t, "2")
