@@ -36,6 +36,7 @@ type Broker struct {
 	// CompactBy names a field too. A topic then keeps only the latest message for each value, those that
 	// are younger than CompactAfter (0 means 10 minutes), and those that a group still needs. A message
 	// with the header that Tombstone names deletes its key. They need Millrace 0.7, and exclude UniqueBy.
+	// Neither setting applies to a dead-letter topic.
 	CompactBy, Tombstone string
 	CompactAfter         time.Duration
 	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
@@ -152,7 +153,7 @@ func (b *Broker) window() time.Duration {
 
 // add adds messages of one topic, and sets stored[i] to the entry ID if the server has confirmed message i.
 func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Message, stored []string) error {
-	l, err := b.configureTopic(ctx, has, msgs[0].Topic)
+	l, err := b.configureTopic(ctx, has, &msgs[0])
 	if err != nil {
 		return err
 	}
@@ -195,8 +196,9 @@ func (b *Broker) addConfigured(ctx context.Context, has *capabilities, l layout,
 	return b.Failure(err)
 }
 
-// configureTopic sends the settings of a topic to the server, once, and returns the topic's layout.
-func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic string) (layout, error) {
+// configureTopic sends the settings of a message's topic to the server, once, and returns the topic's layout.
+func (b *Broker) configureTopic(ctx context.Context, has *capabilities, m *messaging.Message) (layout, error) {
+	topic := m.Topic
 	b.mu.Lock()
 	l, done := b.configured[topic]
 	b.mu.Unlock()
@@ -210,7 +212,7 @@ func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic st
 	if err := b.setRetention(ctx, has, topic, l); err != nil {
 		return l, b.Failure(err)
 	}
-	if err := b.setKeys(ctx, has, topic); err != nil {
+	if err := b.setKeys(ctx, has, m); err != nil {
 		return l, b.Failure(err)
 	}
 	if err := b.setDeduplication(ctx, has, topic, l); err != nil {
@@ -244,30 +246,6 @@ func (b *Broker) setRetention(ctx context.Context, has *capabilities, topic stri
 		return nil
 	}
 	return b.client.Do(ctx, append([]any{"XQ.SET", topic}, limits...)...).Err()
-}
-
-// setKeys sends UniqueBy or the settings of compaction, and keeps the topic's others.
-func (b *Broker) setKeys(ctx context.Context, has *capabilities, topic string) error {
-	var options []any
-	for _, o := range [][2]string{{"UNIQUEBY", b.UniqueBy}, {"COMPACTBY", b.CompactBy}, {"TOMBSTONE", b.Tombstone}} {
-		if o[1] != "" {
-			options = append(options, o[0], o[1])
-		}
-	}
-	if b.CompactAfter > 0 {
-		options = append(options, "COMPACTAFTER", millis(b.CompactAfter))
-	}
-	switch {
-	case options == nil:
-		return nil
-	case !has.keys:
-		return fmt.Errorf("%w: UniqueBy and CompactBy need Millrace 0.7, at feature level 7", errors.ErrUnsupported)
-	}
-	err := b.client.Do(ctx, append([]any{"XQ.ALTER", topic}, options...)...).Err()
-	if errcode.Is(err, errcode.NoSuchKey) {
-		return b.client.Do(ctx, append([]any{"XQ.SET", topic}, options...)...).Err()
-	}
-	return err
 }
 
 // millis rounds up, because 0 turns a setting off.

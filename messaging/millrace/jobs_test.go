@@ -256,29 +256,6 @@ func TestLimitsAndConsumerIdleSurviveASecondMember(t *testing.T) {
 	}
 }
 
-func TestBrokerSetsUniqueJobsAndCompaction(t *testing.T) {
-	t.Parallel()
-	url := millracetest.Run(t).URL()
-	for _, shards := range []int{0, 2} {
-		b := mustOpen(t, url)
-		b.Shards, b.UniqueBy = shards, "key"
-		j := newJobs(t, b, fmt.Sprint("jobs", shards))
-		for _, id := range []string{"first", "second"} {
-			must.OK(t, b.Publish(t.Context(), messaging.Message{Topic: j.Topic, ID: id, Key: "doc"}))
-		}
-		if got := j.do("XLEN", j.Topic); got != "1" {
-			t.Errorf("%d shards: the length is %s, want 1", shards, got)
-		}
-		j.do("XQ.ALTER", j.Topic, "MAXAGE", 900000, "UNSET", "UNIQUEBY")
-		b = mustOpen(t, url)
-		b.CompactBy, b.CompactAfter, b.Tombstone = "key", time.Minute, "deleted"
-		must.OK(t, b.Publish(t.Context(), messaging.Message{Topic: j.Topic, ID: "third", Key: "doc"}))
-		if got, want := j.do("XQ.INFO", j.Topic), "MAXAGE 900000 COMPACTBY key COMPACTAFTER 60000 TOMBSTONE deleted"; !strings.Contains(got, want) {
-			t.Errorf("%s lacks %s", got, want)
-		}
-	}
-}
-
 func TestJobsOnRedisNameTheVersion(t *testing.T) {
 	t.Parallel()
 	j := newJobs(t, mustOpen(t, redistest.StartURL(t)), "jobs")

@@ -40,6 +40,7 @@ func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 
 // Republish implements messaging.Republisher. It fails with FULL if MAXLEN or MAXBYTES would delete
 // an unfinished message. The server checks that from feature level 5; otherwise Republish is like Publish.
+// It rejects a topic with UNIQUEBY or COMPACTBY.
 func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 	has, err := b.capabilities(ctx)
 	if err != nil {
@@ -48,8 +49,11 @@ func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 	if !has.noEvict {
 		return b.Publish(ctx, m)
 	}
-	l, err := b.configureTopic(ctx, has, m.Topic)
+	l, err := b.configureTopic(ctx, has, &m)
 	if err != nil {
+		return err
+	}
+	if err := b.checkUnkeyed(ctx, has, m.Topic); err != nil {
 		return err
 	}
 	err = b.client.Do(ctx, addCommand(&m, l.fields(&m), "NOEVICT")...).Err()
