@@ -66,6 +66,7 @@ func CheckNewSettings(args [][]byte) error {
 	if setsGroup(args) {
 		return CheckXQSet(args)
 	}
+	args, _ = cutForce(args)
 	_, err := parseCompleteRetention(args[2:])
 	return err
 }

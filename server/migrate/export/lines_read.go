@@ -241,7 +241,7 @@ func (l *line) checkSettings() error {
 	case l.Type == "stream" && (l.Group != nil || commands.EqualFold(l.Settings[0], "group")):
 		return errors.New(`invalid "settings": those of a group belong in a line of type "group"`)
 	}
-	if err := commands.CheckXQSet(setCommand(l.Key, l.Group, l.Settings)); err != nil {
+	if err := commands.CheckNewSettings(setCommand(l.Key, l.Group, l.Settings)); err != nil {
 		return fmt.Errorf(`invalid "settings": %s; see the options of XQ.SET`, strings.TrimPrefix(err.Error(), "ERR "))
 	}
 	return nil

@@ -230,6 +230,7 @@ var wrongLines = map[string]string{
 
 	`{'type':'stream','key':'k','last_id':'1-0','settings':['MAXLEN',-1]}`:                 `line 1: invalid "settings": value is not`,
 	`{'type':'stream','key':'k','last_id':'1-0','settings':['GROUP','g']}`:                 `line 1: invalid "settings"`,
+	`{'type':'stream','key':'k','last_id':'1-0','settings':['COMPACTAFTER',5]}`:            `line 1: invalid "settings": COMPACTAFTER needs COMPACTBY`,
 	`{'type':'stream','key':'k','last_id':'1-0','settings':'ACKED'}`:                       `line 1: expected "settings" as an array`,
 	`{'type':'stream','key':'k','last_id':'1-0','paused':true}`:                            `line 1: only a line of type "group"`,
 	`{'type':'string','key':'k','value':'v','settings':['ACKED']}`:                         `line 1: only a line of type "stream" or "group"`,
