@@ -256,8 +256,9 @@ func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group 
 }
 
 func (a *Admin) whyNotRedriven(ctx context.Context, stream string) string {
+	const usual = "unless its job was canceled, check the group's --filter"
 	if field, _ := a.compactedBy(ctx, stream); field != nil { // after an error, the other reasons remain
-		return "the stream is compacted, so a dead letter stays unless its entry is the latest for its value of " + field.Short()
+		return usual + ", and whether its entry is still the latest for its value of " + field.Short()
 	}
-	return "unless its job was canceled, check the group's --filter"
+	return usual
 }

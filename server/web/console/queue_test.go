@@ -72,6 +72,7 @@ func TestConsoleFindsAndUnsetsTheKeysOfACompactedStream(t *testing.T) {
 	r.Says(r.Open(path+"&entries=&unique=sku", nil), command, true)
 	r.Says(r.Open("/stream/keep?key=prices", url.Values{"command": {command}, "to": {path}}), "Retention: unlimited; unique jobs by sku", true)
 	r.Says(r.Open(path, nil), "Latest entry by key", false)
+	r.Submits("/stream/again?key=prices", "id=1-0", "is the copy, or an earlier job")
 }
 
 // addLetters has the group ledger of payments give up entries, one for each text of its consumer.

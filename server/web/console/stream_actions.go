@@ -77,6 +77,9 @@ func addAgain(r *request, p subject) (string, error) {
 		args = append(args, f.Name, f.Value)
 	}
 	id, err := r.do("XADD", args...).Text()
+	if s, infoErr := r.stream(p); infoErr == nil && policyOf(s.Settings).has("UNIQUEBY") {
+		return "Job " + id + " is the copy, or an earlier job with the same key that has absorbed it. Every consumer group will receive it.", err
+	}
 	return "Added a copy as " + id + ". Every consumer group will receive it.", err
 }
 
