@@ -2,6 +2,7 @@ package commands
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyed"
@@ -14,6 +15,11 @@ const (
 	minIndexBudget = 32
 	// indexPause is the time between two steps while clients write, in ms. Each step delays them.
 	indexPause = 3
+	// idleMark precedes the database of a keyed stream in "tend" if no client has written for idleAfter ms.
+	// It makes the step idleFactor times as long, so that a backlog needs fewer log entries.
+	idleMark   = "+"
+	idleAfter  = 1000
+	idleFactor = 4
 	// groupsPerUnit is how many groups can be asked about an entry at the cost of one more entry.
 	groupsPerUnit = 8
 	// sweptPerStep is how many keys a step visits to free memory.
@@ -22,11 +28,27 @@ const (
 
 var errIndexing = errors.New("TRYAGAIN the stream is still being indexed for COMPACTBY: XQ.INFO shows the progress")
 
-// indexStep returns a step for the index of one among several streams.
-func indexStep(s *keyspace.StreamValue, entries *streams.Stream, now int64, among int) *keyed.Step {
+// indexMark returns the mark for a stream in "tend", if any. s may be nil.
+func (m *Machine) indexMark(s *keyspace.StreamValue, now int64) string {
+	if s == nil || s.Index() == nil || now-m.writtenAt < idleAfter {
+		return ""
+	}
+	return idleMark
+}
+
+// indexBudget returns the budget for the index of one among several streams, given its database as in "tend".
+func indexBudget(db string, among int) int {
+	units := keyed.StepBudget
+	if strings.HasPrefix(db, idleMark) {
+		units *= idleFactor
+	}
+	return max(units/among, minIndexBudget)
+}
+
+func indexStep(s *keyspace.StreamValue, entries *streams.Stream, now int64, units int) *keyed.Step {
 	return &keyed.Step{
 		Stream: entries, Now: now, NeedCost: s.NumGroups() / groupsPerUnit,
-		Budget: s.Index().Budget(max(keyed.StepBudget/among, minIndexBudget), entries),
+		Budget: s.Index().Budget(units, entries),
 		Need:   func(id streams.ID) (keyed.Need, string) { return needOfEntry(s, id) },
 	}
 }
@@ -53,7 +75,7 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 	if x == nil {
 		return 0
 	}
-	step := indexStep(s, s.Stream, c.Now, t.streams)
+	step := indexStep(s, s.Stream, c.Now, t.indexBudget)
 	switch {
 	case x.Unique:
 		next = freeClosedJobs(c, s, step)
@@ -61,6 +83,8 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 		next = c.Now + rulesAfterError
 	case x.Building():
 		next = buildIndex(c, s, step.Budget)
+	case len(t.gone) > 0:
+		next = c.Now // the leader has not loaded the entries that these groups held back
 	default:
 		next = compact(c, name, s, step)
 	}
@@ -98,12 +122,12 @@ func compact(c *Call, name []byte, s *keyspace.StreamValue, step *keyed.Step) (n
 }
 
 // prefetchIndex prefetches what maintainIndex reads. s may be nil.
-func prefetchIndex(pr *Prefetcher, s *keyspace.StreamValue, among int) {
+func prefetchIndex(pr *Prefetcher, s *keyspace.StreamValue, units int) {
 	if s == nil || s.Index() == nil || s.Index().Unique {
 		return
 	}
 	pr.inStep = true
-	step := indexStep(s, pr.watched(s), pr.now, among)
+	step := indexStep(s, pr.watched(s), pr.now, units)
 	step.Budget = step.Budget.Doubled()
 	if !s.Index().Building() {
 		s.Index().PrefetchCompact(step)

@@ -113,6 +113,14 @@ var uniqueStories = map[string]string{
 		XQ.SCHEDULE jobs once IN 10 * k a
 		PASS 10
 		XLEN jobs => 2`,
+	"a job that absorbs a schedule keeps its name": `
+		XQ.SCHEDULE jobs first IN 10 EVERY 1000 * k a
+		XQ.SCHEDULE jobs second IN 20 EVERY 1000 * k a
+		PASS 10
+		PASS 10
+		XLEN jobs => 1
+		XQ.CANCEL jobs first
+		XQ.JOB jobs g NAME first => "waiting"`,
 	"a duplicate precedes REFUSE, trims nothing, and records its IDMP pair": `
 		XADD jobs 9000000000000-0 other field
 		A a
@@ -305,10 +313,18 @@ func coldFeed(t *testing.T) *queueMachine {
 	return m
 }
 
-func TestIndexAndCompactionNeverWaitForTheDisk(t *testing.T) {
+// stepsForColdFeed counts the log entries that index and compact a coldFeed, some ms after the last write.
+func stepsForColdFeed(t *testing.T, after int64) (steps int) {
 	m := coldFeed(t)
+	m.now += after
+	steps = m.maintainWithPreloads(t)
+	m.expect(t, "XLEN jobs => 100")
+	return steps
+}
+
+// maintainWithPreloads runs the maintenance that is due as a leader does, and counts the log entries.
+func (m *queueMachine) maintainWithPreloads(t *testing.T) (steps int) {
 	m.machine.OnWait(func(func()) { t.Error("the partition waits for the disk") })
-	steps := 0
 	for args := m.nextStep(); args != nil; args = m.nextStep() {
 		r := commands.Request{Args: args}
 		for load := m.machine.Missing(r, m.now); load != nil; load = m.machine.Missing(r, m.now) {
@@ -317,10 +333,56 @@ func TestIndexAndCompactionNeverWaitForTheDisk(t *testing.T) {
 		m.internal(string(bytes.Join(args, []byte(" "))))
 		steps++
 	}
-	m.expect(t, "XLEN jobs => 100")
-	if steps < 15 {
+	return steps
+}
+
+func TestIndexAndCompactionNeverWaitForTheDisk(t *testing.T) {
+	if steps := stepsForColdFeed(t, 0); steps < 15 {
 		t.Errorf("3 MB were indexed and compacted in only %d log entries", steps)
 	}
+}
+
+func TestIdlePartitionCompactsInFewerLogEntries(t *testing.T) {
+	busy, idle := stepsForColdFeed(t, 0), stepsForColdFeed(t, 1000)
+	if idle > busy/3 {
+		t.Errorf("%d log entries without clients, and %d with them; want at most a third", idle, busy)
+	}
+}
+
+func TestCompactionAfterGroupIdleNeverWaitsForTheDisk(t *testing.T) {
+	m := coldFeed(t)
+	m.expect(t, "XGROUP CREATE jobs g 0\nXQ.SET jobs GROUP g GROUPIDLE 100000\nPASS 0\nPASS 10")
+	m.internal(fmt.Sprint("repack ", commands.BlockBytes, " 0 jobs 0-0 ", streams.MaxID))
+	m.attachPacks()
+	m.now += 200_000
+	m.maintainWithPreloads(t)
+	m.expect(t, "XLEN jobs => 100")
+}
+
+func TestRestoreInTwoStepsRevivesNoDeletedKey(t *testing.T) {
+	m := queueWith(t, feature.Newest, "", "")
+	m.expect(t, `XQ.SET jobs COMPACTBY k
+		XADD jobs 1 k a
+		XADD jobs 2 k a
+		XADD jobs 3 k b
+		XDEL jobs 2
+		COPY jobs {jobs}.entries`)
+	k, _ := m.machine.State().DB(0).Get([]byte("jobs"), m.now)
+	s, err := k.Stream()
+	must.OK(t, err)
+	dump := s.AppendDumpWithoutEntries(nil)
+	if reply := m.do("RESTORE", "empty", "0", string(dump)); reply != "OK" {
+		t.Fatal(reply)
+	}
+	if reply := m.do("XQ.RESTORE", "jobs", "{jobs}.entries", string(dump), "REPLACE"); reply != "OK" {
+		t.Fatal(reply)
+	}
+	m.expect(t, `~
+		XQ.LATEST jobs a b => [nil, ["3-0", ["k", "b"]]]
+		XGROUP DESTROY jobs g
+		~
+		XLEN jobs => 1`)
+	must.OK(t, m.machine.State().Check())
 }
 
 func TestLatestLoadsOneBlockAndDeletionsNoEntries(t *testing.T) {

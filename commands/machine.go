@@ -48,6 +48,7 @@ type Machine struct {
 	knownLosses  func() *Losses    // see OnPreload
 	scriptRead   bool              // see ScriptReadPack
 	busy         bool              // a client's command has run since the last maintenance of streams
+	writtenAt    int64             // when a client's command last ran
 	initialSlots hashslot.Range    // see SetInitialSlots
 	slots        hashslot.Range    // the slots that the state currently owns
 	batches      BatchStore
@@ -150,7 +151,7 @@ func (m *Machine) Level() uint32 { return m.level }
 // Apply returns its Wait instead of a reply.
 func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	m.state.Begin(m.index, ordinal)
-	m.busy = true
+	m.busy, m.writtenAt = true, m.time
 	m.state.Grow(r.DBIndex + 1) // the entry may have been written when more databases were configured
 	c := m.applying(&r, out)
 	m.effects.Emitted = nil // a command that panicked may have left effects behind

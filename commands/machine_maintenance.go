@@ -44,7 +44,8 @@ func (m *Machine) streamsDue(now int64) [][]byte {
 	add := func(db int, name string) {
 		if key := (blocking.Key{DB: db, Name: name}); !added[key] {
 			added[key] = true
-			streams = append(streams, strconv.AppendInt(nil, int64(db), 10), []byte(name))
+			k, _ := m.state.DB(db).Get([]byte(name), now)
+			streams = append(streams, []byte(m.indexMark(streamOf(k), now)+strconv.Itoa(db)), []byte(name))
 		}
 	}
 	crons := cronResolver{now: now}
@@ -148,9 +149,10 @@ type streamMaintenance struct {
 	crons      cronTimes
 	unresolved *scheduled.Entry // an entry of the current stream whose rule the leader could not evaluate
 
-	streams    int  // how many streams share the budget for delivery rules
-	busy       bool // clients have written since the previous maintenance; only for scheduling
-	unreadable bool // the current stream has unreadableMark
+	streams     int  // how many streams share the budget for delivery rules
+	indexBudget int  // for the current stream
+	busy        bool // clients have written since the previous maintenance; only for scheduling
+	unreadable  bool // the current stream has unreadableMark
 }
 
 // maintainStreams applies the internal command "tend". For each stream it removes expired deduplication IDs (XADD IDMP), adds
@@ -161,8 +163,8 @@ func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
 	t.busy, m.busy = m.busy, false
 	for ; len(args) >= 2; args = args[2:] {
 		db, marked := strings.CutPrefix(string(args[0]), unreadableMark)
-		t.unreadable = marked
-		i, err := strconv.Atoi(db)
+		t.unreadable, t.indexBudget = marked, indexBudget(db, t.streams)
+		i, err := strconv.Atoi(db) // which accepts idleMark as a sign
 		if err != nil || m.state.DB(i) == nil {
 			continue
 		}
@@ -234,23 +236,25 @@ func addScheduled(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue
 		if err != nil {
 			continue // the stream has exhausted its IDs
 		}
-		recordName(c, s, e.Name, addOccurrence(c, name, k, s, e, id))
+		addOccurrence(c, name, k, s, e, id)
 		t.entries--
 		t.bytes -= bytesOf(e.Fields)
 	}
 }
 
-// addOccurrence adds the entry of a schedule under an ID. It returns that ID, or that of the open job
-// which absorbs the entry of a recurring schedule.
-func addOccurrence(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue, e *scheduled.Entry, id streams.ID) streams.ID {
+// addOccurrence adds the entry of a schedule under an ID, and gives it the schedule's name. If an open
+// job absorbs the entry of a recurring schedule, that job gets the name, unless it has one.
+func addOccurrence(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue, e *scheduled.Entry, id streams.ID) {
 	var open streams.ID
 	var job newJob
 	if e.Cron != nil || e.Every > 0 {
 		open, job = checkUnique(c, name, s, e.Fields)
 	}
-	if !open.IsZero() {
-		return open
+	switch {
+	case open.IsZero():
+		addEntry(c, name, k, s, id, slices.Clone(e.Fields), &trimOptions{}, job)
+		recordName(c, s, e.Name, id)
+	case !s.Names().Has(open):
+		recordName(c, s, e.Name, open)
 	}
-	addEntry(c, name, k, s, id, slices.Clone(e.Fields), &trimOptions{}, job)
-	return id
 }

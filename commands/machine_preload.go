@@ -45,7 +45,7 @@ func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 		if err != nil {
 			continue
 		}
-		load := m.firstMissing(db, now, func(pr *Prefetcher) { prefetchMaintenance(pr, args[i+1], len(args)/2) })
+		load := m.firstMissing(db, now, func(pr *Prefetcher) { prefetchMaintenance(pr, string(args[i]), args[i+1], len(args)/2) })
 		if load != nil {
 			return func() error {
 				if load() != nil {
@@ -59,10 +59,10 @@ func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 }
 
 // prefetchMaintenance prefetches what "tend" reads of one of so many streams.
-func prefetchMaintenance(pr *Prefetcher, name []byte, streams int) {
+func prefetchMaintenance(pr *Prefetcher, db string, name []byte, streams int) {
 	s := pr.stream(name)
 	prefetchRules(pr, s, streams)
-	prefetchIndex(pr, s, streams)
+	prefetchIndex(pr, s, indexBudget(db, streams))
 	if s != nil && s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
 		for _, t := range retentionTrims(s.Retention(), pr.now) {
 			pr.watched(s).LoadForTrim(t)

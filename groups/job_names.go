@@ -40,6 +40,9 @@ func (n *JobNames) Get(name string) (id streams.ID, ok bool) {
 	return trees.OfMap(n.byName).Get(name)
 }
 
+// Has reports whether a job has a name.
+func (n *JobNames) Has(id streams.ID) bool { return n.byName != nil && n.byID.get(id).hasText }
+
 // Set moves a name to a job, and returns the size of its record.
 func (n *JobNames) Set(name string, id streams.ID) (size int64) {
 	n.delete(id) // XSETID lets a stream repeat an ID

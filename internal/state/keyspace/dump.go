@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 )
 
 // DUMP returns a value without its name, deadline and version, in this format:
@@ -128,7 +129,10 @@ func (p *dumpPacker) write(b []byte) {
 }
 
 // Dumped is a value that ParseDump has decoded and validated. It has no name yet.
-type Dumped struct{ key *Key }
+type Dumped struct {
+	key   *Key
+	index *keyed.Index // see detachIndex; usually nil
+}
 
 // Kind returns the type of the value.
 func (d *Dumped) Kind() Kind { return d.key.kind }
@@ -160,6 +164,8 @@ func ParseDump(b []byte) (*Dumped, error) {
 	if rs.key.level() != DumpLevel(b) {
 		return nil, rs.corrupt(sectionKey, errMalformed) // older releases also reject it
 	}
+	d := &Dumped{key: rs.key}
+	d.detachIndex()
 	if DumpLevel(b) >= feature.Rules { // a client may have altered the index or the sub-queues
 		if err := rs.key.stream().checkIndex(); err != nil {
 			return nil, rs.corrupt(sectionKey, err)
@@ -170,7 +176,7 @@ func ParseDump(b []byte) (*Dumped, error) {
 			}
 		}
 	}
-	return &Dumped{rs.key}, nil
+	return d, nil
 }
 
 // dumpSection reads a section of a dump, which has exactly one key and no end section.

@@ -15,24 +15,43 @@ func (s *StreamValue) AppendDumpWithoutEntries(b []byte) []byte {
 	bare := newWide(Key{kind: StreamKind}, "")
 	bare.stream = s.withEntries(none, s.epoch)
 	bare.stream.role = nil
-	bare.stream.resetIndex()
+	if !s.hasReplaced() {
+		bare.stream.resetIndex()
+	}
 	return bare.AppendDump(b)
 }
 
-// Fits reports whether the value is a stream without entries that has the same last ID and counters as s.
+// detachIndex sets aside the index of a dump without entries, which only PutDumpedOver can use.
+func (d *Dumped) detachIndex() {
+	if s := d.Stream(); s != nil && s.Len() == 0 && s.hasReplaced() {
+		d.index = s.index
+		s.resetIndex()
+		s.bytes = s.memory()
+	}
+}
+
+// Fits reports whether the value is a stream without entries that has the same last ID and counters as s,
+// and whose index has no other entries.
 func (d *Dumped) Fits(s *StreamValue) bool {
+	if d.index != nil && d.index.Check(s.Stream) != nil {
+		return false
+	}
 	own := d.Stream()
 	return own != nil && own.Len() == 0 && own.LastID() == s.LastID() && own.EntriesAdded() == s.EntriesAdded() && own.MaxDeletedID() == s.MaxDeletedID()
 }
 
 // PutDumpedOver is like PutDumped, but the value takes over the entries of the stream in from, for which v.Fits must be true. from
-// must have come from GetForWrite, and is deleted. The cost does not depend on the number of entries.
+// must have come from GetForWrite, and is deleted. It reads no entry.
 func (d *DB) PutDumpedOver(name []byte, v *Dumped, from *Key, deadline int64) *Key {
 	from.assertWritable(d.state)
 	d.state.flushChanges()
 	s := v.Stream()
 	s.Stream, s.maintenanceAt = from.stream().Successor(), 0
-	s.resetIndex()
+	if v.index != nil {
+		s.index = v.index
+	} else {
+		s.resetIndex()
+	}
 	s.bytes = s.memory()
 	d.remove(from)
 	return d.PutDumped(name, v, deadline)

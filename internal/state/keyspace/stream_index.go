@@ -65,6 +65,12 @@ func (s *StreamValue) resetIndex() {
 	}
 }
 
+// hasReplaced reports whether the index has replaced entries. A new index could differ from such a one:
+// it would take a replaced entry for the latest if the later ones were deleted.
+func (s *StreamValue) hasReplaced() bool {
+	return s.index != nil && s.index.Stats(s.Stream).Replaced > 0
+}
+
 func (s *StreamValue) checkIndex() error {
 	if s.index == nil {
 		return nil
