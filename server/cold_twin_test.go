@@ -251,8 +251,8 @@ func (tw *coldTwins) do(requests ...[]string) (warm, cold outcome) {
 	return warm, cold
 }
 
-// doEach is like do, but waits after each command. Otherwise the maintenance that one command starts would share a sync with
-// the next command by chance.
+// doEach is like do, but waits after each command. Otherwise chance would decide whether the maintenance that
+// one command starts runs before the next command, or shares its sync.
 func (tw *coldTwins) doEach(requests [][]string) (warm, cold outcome) {
 	for _, args := range requests {
 		w, c := tw.do(args)
@@ -294,7 +294,7 @@ func (tw *coldTwins) fill(topic bool) {
 // prepare runs the setup of a case, and moves all entries of one node to its disk.
 func (tw *coldTwins) prepare(c coldCase) {
 	if c.setup != nil {
-		warm, _ := tw.do(c.setup...)
+		warm, _ := tw.doEach(c.setup)
 		tw.values["$REPLY"] = warm.replies.Word(len(c.setup) - 1)
 	}
 	tw.cold.client.Must(tw.t, "DEBUG PACK ALL")
