@@ -33,6 +33,17 @@ var uniqueStories = map[string]string{
 		A a
 		XREADGROUP GROUP g c NOACK STREAMS jobs >
 		A a => 2`,
+	"a forced claim or release closes a job for good": `
+		XGROUP DESTROY jobs g
+		XGROUP CREATE jobs plain 0
+		XADD jobs 9000000000000-0 other field
+		A a
+		A b
+		XCLAIM jobs plain c 0 9000000000000-1 FORCE
+		XNACK jobs plain FAIL IDS 1 9000000000000-2 FORCE
+		XACK jobs plain 9000000000000-1 9000000000000-2 => 2
+		A a => 4
+		A b => 5`,
 	"any group closes a job": `
 		XGROUP CREATE jobs h 0
 		A a

@@ -86,7 +86,7 @@ func closeJobsForPolicy(c *Call, s *keyspace.StreamValue, g *groups.Group, next 
 	}
 }
 
-// closeJob closes a job that a group is about to receive again.
+// closeJob closes a job that a group receives out of order: by a redrive, or with FORCE.
 func closeJob(s *keyspace.StreamValue, id streams.ID) {
 	if x := s.Index(); x != nil && x.Unique {
 		x.Remove(id)

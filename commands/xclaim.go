@@ -246,6 +246,7 @@ func claimable(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID,
 		if !o.force {
 			return p, false
 		}
+		closeJob(s, id)
 		p = (groups.Pending{ID: id})
 		if hasSubqueues(g) {
 			p, _ = enterEntry(c, s, g, id)

@@ -157,6 +157,7 @@ func runXNack(c *Call) error {
 				if _, pending := g.Get(id); !pending && hasSubqueues(g) {
 					p, _ = enterEntry(c, s, g, id)
 				}
+				closeJob(s, id)
 				releaseEntry(c, q, p, release{mode: o.mode, count: o.count(p.Count), delay: -1})
 				released++
 			}
