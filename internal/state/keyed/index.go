@@ -104,6 +104,18 @@ func (x *Index) Latest(key Key) (id streams.ID, isTombstone bool) {
 	return e.id, e.state != latest
 }
 
+// Orphaned reports whether an entry is replaced, and its key's latest entry was deleted. A new index
+// of the same entries would give that key a value.
+func (x *Index) Orphaned(id streams.ID, fields [][]byte) bool {
+	p, ok := x.ledger.findID(id)
+	if !ok || x.ledger.state(p).isLatest() {
+		return false
+	}
+	key, _ := x.KeyOf(fields)
+	_, ok = x.find(key)
+	return !ok
+}
+
 func (x *Index) find(key Key) (p place, ok bool) {
 	position, ok := x.keys.get(key)
 	if !ok {

@@ -15,7 +15,7 @@ func (s *StreamValue) AppendDumpWithoutEntries(b []byte) []byte {
 	bare := newWide(Key{kind: StreamKind}, "")
 	bare.stream = s.withEntries(none, s.epoch)
 	bare.stream.role = nil
-	if !s.hasReplaced() {
+	if !s.HasReplaced() {
 		bare.stream.resetIndex()
 	}
 	return bare.AppendDump(b)
@@ -23,11 +23,22 @@ func (s *StreamValue) AppendDumpWithoutEntries(b []byte) []byte {
 
 // detachIndex sets aside the index of a dump without entries, which only PutDumpedOver can use.
 func (d *Dumped) detachIndex() {
-	if s := d.Stream(); s != nil && s.Len() == 0 && s.hasReplaced() {
+	if s := d.Stream(); s != nil && s.Len() == 0 && s.HasReplaced() {
 		d.index = s.index
 		s.resetIndex()
 		s.bytes = s.memory()
 	}
+}
+
+// WithRetention returns the dump of a stream after a change of its retention policy. d is unusable afterwards.
+func (d *Dumped) WithRetention(r *Retention) (dump []byte) {
+	k := New(1).DB(0).PutDumped(nil, d, 0)
+	s, _ := k.StreamForWrite() // d is a stream
+	if d.index != nil {
+		s.index = d.index
+	}
+	s.SetRetention(r)
+	return k.AppendDump(nil)
 }
 
 // Fits reports whether the value is a stream without entries that has the same last ID and counters as s,

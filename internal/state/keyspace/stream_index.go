@@ -65,9 +65,9 @@ func (s *StreamValue) resetIndex() {
 	}
 }
 
-// hasReplaced reports whether the index has replaced entries. A new index could differ from such a one:
+// HasReplaced reports whether the index has replaced entries. A new index could differ from such a one:
 // it would take a replaced entry for the latest if the later ones were deleted.
-func (s *StreamValue) hasReplaced() bool {
+func (s *StreamValue) HasReplaced() bool {
 	return s.index != nil && s.index.Stats(s.Stream).Replaced > 0
 }
 

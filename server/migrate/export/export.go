@@ -53,6 +53,7 @@ const (
 	lostRecords
 	lostLookahead
 	lostParked
+	lostDeletedKeys
 	lostSharding
 	lostDeadLetterNames
 	lostDeliveries
@@ -78,6 +79,7 @@ func (l Loss) String() string {
 		lostRecords:         "work queues that lose their job history, results, errors and progress",
 		lostLookahead:       "entries delivered out of order, acknowledged or not, that a consumer group will deliver again",
 		lostParked:          "parked jobs, which become ordinary pending entries",
+		lostDeletedKeys:     "replaced entries whose key was deleted by XDEL or a trim, and gets a value again in an import (export after compaction)",
 		lostScheduled:       "scheduled entries",
 		lostProducers:       "streams that lose idempotent producer IDs",
 		lostRelease:         fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),

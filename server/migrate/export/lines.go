@@ -6,6 +6,7 @@ import (
 	"io"
 	"iter"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/millrace-io/millrace/groups"
@@ -82,7 +83,7 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 		for name, repeated := range plain.repeated {
 			l.countExpiring(of.groups[name], repeated)
 		}
-		l.stream(plain, of, entriesOf(s))
+		l.stream(plain, of, l.countOrphans(entriesOf(s), s))
 	}
 	_, err := l.to.Write(nil)
 	return err
@@ -94,7 +95,7 @@ func (l *lines) topic(t *flatTopic) error {
 	for _, g := range t.groups {
 		l.countExpiring(of.groups[g.Name], g.Repeated)
 	}
-	l.stream(t, of, t.Entries)
+	l.stream(t, of, l.countOrphans(t.Entries, slices.Collect(t.Shards)...))
 	_, err := l.to.Write(nil)
 	return err
 }

@@ -1,9 +1,13 @@
 package export
 
 import (
+	"iter"
+	"slices"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/backup/merged"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // plainStream is a stream whose work queues are replaced by plain consumer groups.
@@ -38,4 +42,18 @@ func (w *Writer) loseJobState(s *keyspace.StreamValue) {
 		}
 		return true
 	})
+}
+
+// countOrphans passes on the entries of a stream or of its shards, and counts those that only the
+// index by key keeps from being the latest.
+func (r *Report) countOrphans(entries iter.Seq2[streams.ID, [][]byte], shards ...*keyspace.StreamValue) iter.Seq2[streams.ID, [][]byte] {
+	shards = slices.DeleteFunc(shards, func(s *keyspace.StreamValue) bool { return !s.HasReplaced() })
+	return func(yield func(streams.ID, [][]byte) bool) {
+		entries(func(id streams.ID, fields [][]byte) bool {
+			if slices.ContainsFunc(shards, func(s *keyspace.StreamValue) bool { return s.Index().Orphaned(id, fields) }) {
+				r.Losses[lostDeletedKeys]++
+			}
+			return yield(id, fields)
+		})
+	}
 }

@@ -131,3 +131,15 @@ func TestLinesKeepQueueSettings(t *testing.T) {
 		t.Errorf("the export differs from the golden file (%v):\n%s", err, &file)
 	}
 }
+
+func TestExportCountsReplacedEntriesOfDeletedKeys(t *testing.T) {
+	n := newNode(t)
+	n.run(`XQ.SET feed COMPACTBY k TOMBSTONE gone; XADD feed 1 k a; XADD feed 2 k a; XADD feed 3 k a; XDEL feed 3;
+		XADD feed 4 k b; XADD feed 5 k b; XADD feed 6 k c; XADD feed 7 k c gone 1; XADD feed 8 other field`)
+	w := export.NewWriter(io.Discard, export.Options{Match: "*"}, now)
+	must.OK(t, w.Partition(n.machine.State().View()))
+	must.OK(t, w.Close())
+	if lost := w.Lost(); len(lost) != 1 || !regexp.MustCompile(`^replaced entries.*: 2$`).MatchString(lost[0]) {
+		t.Errorf("lost %q", lost)
+	}
+}

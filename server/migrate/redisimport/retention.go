@@ -207,10 +207,7 @@ func fitDump(name string, dump []byte, measure func(*keyspace.StreamValue) exten
 	if notice == "" {
 		return dump, ""
 	}
-	k := keyspace.New(1).DB(0).PutDumped([]byte(name), value, 0)
-	s, _ := k.StreamForWrite()
-	s.SetRetention(&r)
-	return k.AppendDump(nil), notice
+	return value.WithRetention(&r), notice
 }
 
 // sizeLimitsIn returns the options of an XQ.SET with MAXLEN, MAXBYTES or a zero limit, or nil.
