@@ -51,7 +51,7 @@ export interface Retention {
   maxAge?: number
   /** Deletes the oldest entries beyond this size. */
   maxBytes?: number
-  /** Deletes only the jobs that every group has finished. Default: true. */
+  /** Deletes only the jobs that every group has finished. Default: true, unless `uniqueBy` is the only option. */
   acked?: boolean
   /** Rejects new jobs with FULL while the stream has this many entries. */
   refuse?: number
@@ -111,8 +111,13 @@ export function retentionWords({ retention, perShard }: GroupSettings): string[]
     return []
   }
   checkKeys('retention', retention, [...Object.keys(STREAM), 'acked'])
+  const words = wordsOf(STREAM, retention, perShard)
+  const named = Object.entries(retention).filter(([, value]) => value !== undefined)
+  if (named.length === 1 && retention.uniqueBy !== undefined) {
+    return words
+  }
   const acked = checkFlag('acked', retention.acked) ?? true
-  return [...wordsOf(STREAM, retention, perShard), ...acked ? ['ACKED'] : ['UNSET', 'ACKED']]
+  return [...words, ...acked ? ['ACKED'] : ['UNSET', 'ACKED']]
 }
 
 function wordsOf(table: Table, options: object, perShard?: boolean): string[] {

@@ -260,6 +260,13 @@ describe('handlers', concurrently, () => {
     }
   })
 
+  test('uniqueBy alone keeps the retention', async t => {
+    await send('XQ.SET', 'capped', 'MAXLEN', '1000')
+    await openQueue(t, 'capped').add({ n: 1 })
+    await startWorker(t, 'capped', { retention: { uniqueBy: 'doc' } }).next()
+    assert.match(String(await send('XQ.INFO', 'capped')), /MAXLEN,1000,UNIQUEBY,doc/)
+  })
+
   test('a job continues the trace of its producer, unless it recurs', async t => {
     const spans = []
     trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [{ onStart() {}, onEnd: span => spans.push(span) }] }))

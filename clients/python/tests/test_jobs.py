@@ -136,6 +136,11 @@ class SettingsTest(Case):
         self.assertIn("MAXINFLIGHT 3 CONSUMERIDLE 3600000", group)
         self.assertIn("FAIRBY tenant KEYLIMIT 2 RATE 4 1000 KEYRATE 5 2000 EXPIRE 6000", group)
 
+    async def test_unique_by_alone_keeps_the_retention(self):
+        db.execute_command("XQ.SET", self.name, "MAXLEN", 1000)
+        stream, _ = await self.settings_after(retention=millrace.Retention(unique_by="doc"))
+        self.assertEqual(stream, "MAXLEN 1000 UNIQUEBY doc")
+
     async def test_existing_group_gets_no_consumer_idle(self):
         db.xgroup_create(self.name, "workers", mkstream=True)
         stream, group = await self.settings_after(retention=millrace.Retention(max_age=60, acked=False))

@@ -15,13 +15,18 @@ class Retention:
     max_len: int | None = None
     max_age: Duration | None = None
     max_bytes: int | None = None
-    acked: bool = True
-    """Deletes only the jobs that every group has finished."""
+    acked: bool | None = None
+    """Deletes only the jobs that every group has finished. Default: True, unless unique_by is the only option."""
     refuse: int | None = None
     """At this many entries, add fails with FULL."""
     refuse_bytes: int | None = None
     unique_by: str | None = None
     """Adds no job while another with the same value in this field waits. Needs Millrace 0.7."""
+
+    def __post_init__(self) -> None:
+        named = [name for name, value in vars(self).items() if value is not None]
+        if self.acked is None and named != ["unique_by"]:
+            object.__setattr__(self, "acked", True)
 
 
 def _ack_wait(name: str, value: Duration) -> int:
