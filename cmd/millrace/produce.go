@@ -17,6 +17,7 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/produce"
 	"github.com/millrace-io/millrace/cmd/millrace/records"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 func newProduce() *cobra.Command {
@@ -92,10 +93,15 @@ func (c *clientCommand) produceFrom(path string, s *client.Session, o produce.Op
 		c.notify("Record numbers that this producer has already stored are counted, not added.")
 	}
 	result, err := produce.Run(c.Context(), s, o, in)
-	if err == nil {
-		c.notify(fmt.Sprintf("Stored %s in %s.", display.Count(result.Stored, "record", "records"), display.Short(time.Since(p.began).Seconds())))
+	if err != nil {
+		return result, err
 	}
-	return result, err
+	c.notify(fmt.Sprintf("Stored %s in %s.", display.Count(result.Stored, "record", "records"), display.Short(time.Since(p.began).Seconds())))
+	info, _ := s.XQ(c.Context()).Info(o.Stream) // Redis lacks the command, and a user may lack the permission
+	if _, unique := queueopts.Get(info.Settings, "UNIQUEBY"); unique {
+		c.notify("The stream has UNIQUEBY, so this count includes the records that an open job has absorbed.")
+	}
+	return result, nil
 }
 
 func delimiterFlag(to *rune) pflag.Value {
