@@ -137,19 +137,28 @@ func prefetchIndex(pr *Prefetcher, s *keyspace.StreamValue, units int) {
 }
 
 // isReplaced reports whether a compacted stream has another entry than that of a dead letter as the
-// latest of its key, or none. A redrive would then undo a later change.
+// latest of its key, or none. A redrive would then undo a later change. But a tombstone undoes nothing
+// for a key without entries, and compaction may have deleted it.
 func isReplaced(s *keyspace.StreamValue, l deadLetter) (bool, error) {
-	x := s.Index()
-	if x == nil || !x.Compacts {
+	key, ok := compactionKey(s, l.fields)
+	if !ok {
 		return false, nil
 	}
-	key, ok := x.KeyOf(l.fields)
-	switch {
-	case !ok:
-		return false, nil
-	case x.Building():
+	x := s.Index()
+	if x.Building() {
 		return false, errIndexing
 	}
 	id, _ := x.Latest(key)
+	if id.IsZero() {
+		return !x.IsTombstone(l.fields), nil
+	}
 	return id != l.id || !isOriginal(s, l), nil
+}
+
+// compactionKey returns the key of an entry, if it has one and the stream is compacted.
+func compactionKey(s *keyspace.StreamValue, fields [][]byte) (keyed.Key, bool) {
+	if x := s.Index(); x != nil && x.Compacts {
+		return x.KeyOf(fields)
+	}
+	return keyed.Key{}, false
 }

@@ -32,6 +32,21 @@ func retentionFor(old *keyspace.Retention, options [][]byte) (*keyspace.Retentio
 	return parseCompleteRetention(all)
 }
 
+// blameKept adds to an error of XQ.ALTER that the stream already has the other kind of index, if so. old may be nil.
+func (a *alteration) blameKept(err error, old *keyspace.Retention) error {
+	if old == nil || !old.Keys.Enabled() {
+		return err
+	}
+	has, other := "UNIQUEBY", "COMPACTBY"
+	if old.Keys.Compacts {
+		has, other = other, has
+	}
+	if a.named.Find(has) != nil || a.named.Find(other) == nil || a.unsets(other) {
+		return err
+	}
+	return fmt.Errorf("%w: unset the stream's %s first", err, has)
+}
+
 // parseCompleteRetention is like parseRetention for all options that a stream will have.
 func parseCompleteRetention(options [][]byte) (*keyspace.Retention, error) {
 	r, err := parseRetention(options)

@@ -261,6 +261,20 @@ var compactionStories = map[string]string{
 		XQ.REDRIVE {jobs}.dead jobs g - + => ["0-0", 2]
 		XRANGE {jobs}.dead - + => "dead-id", "1-0"
 		XLEN {jobs}.dead => 1`,
+	"the dead letter of a tombstone is redriven while its key has no entry": `
+		XQ.ALTER jobs MAXLEN 9 ACKED
+		XQ.ALTER jobs GROUP g DEADLETTER 1 {jobs}.dead
+		XADD jobs 1 k a deleted 1
+		XADD jobs 2 k b deleted 1
+		ALL c
+		XQ.NACK jobs g c FATAL IDS 2 1 2
+		~
+		PASS 7000
+		XLEN jobs => 0
+		XADD jobs 3 k b
+		XQ.REDRIVE {jobs}.dead jobs g - + => ["0-0", 1]
+		XQ.INFO jobs => "keys", 1, "tombstones", 1,
+		XREADGROUP GROUP g c STREAMS jobs > => ["k", "a", "deleted", "1"]`,
 	"a copy is independent": `
 		XADD jobs 1 k a
 		COPY jobs {jobs}.copy

@@ -115,10 +115,11 @@ func (a *alteration) alterRetention(c *Call, s *keyspace.StreamValue) error {
 		return err
 	}
 	r, err := parseCompleteRetention(options)
-	if err == nil {
-		storeRetention(c, s, r)
+	if err != nil {
+		return a.blameKept(err, s.Retention())
 	}
-	return err
+	storeRetention(c, s, r)
+	return nil
 }
 
 // checkWithoutTarget validates the settings for a missing stream or group, so that a client can check

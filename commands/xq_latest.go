@@ -9,7 +9,10 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-var errNotCompacted = errors.New("ERR XQ.LATEST needs a stream with COMPACTBY: set it with XQ.ALTER")
+var (
+	errNotCompacted   = errors.New("ERR XQ.LATEST needs a stream with COMPACTBY: set it with XQ.ALTER")
+	errLatestOfUnique = errors.New("ERR XQ.LATEST needs a stream with COMPACTBY, but this one has UNIQUEBY")
+)
 
 // XQ.LATEST key value [value ...]: the latest entry for each value of a compacted stream's field.
 var xqLatest = Command{
@@ -33,8 +36,10 @@ func runXQLatest(c *Call) error {
 		return err
 	case s == nil:
 		return ErrNoSuchKey
-	case s.Index() == nil || !s.Index().Compacts:
+	case s.Index() == nil:
 		return errNotCompacted
+	case s.Index().Unique:
+		return errLatestOfUnique
 	case s.Index().Building():
 		return errIndexing
 	}

@@ -154,7 +154,7 @@ func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space
 	if replaced, err := isReplaced(s, l); replaced || err != nil {
 		return false, err
 	}
-	if c.Level >= feature.RedriveReinserts && !s.Has(l.id) && canReinsert(s, l.id) {
+	if c.Level >= feature.RedriveReinserts && !s.Has(l.id) && canReinsert(s, l) {
 		reinsert(c, k, s, l)
 	}
 	if s.Has(l.id) && (!checks || isOriginal(s, l) && space.keep(l.id, c.Now)) {
@@ -213,9 +213,12 @@ func requeuesRedriven(c *Call, g *groups.Group) bool {
 }
 
 // canReinsert reports whether the stream would retain an entry that is reinserted under its old ID. Without ACKED, the next trim would
-// remove it.
-func canReinsert(s *keyspace.StreamValue, id streams.ID) bool {
-	r := s.Retention()
+// remove it. The index of a compacted stream accepts entries only at its end.
+func canReinsert(s *keyspace.StreamValue, l deadLetter) bool {
+	if _, indexed := compactionKey(s, l.fields); indexed {
+		return false
+	}
+	r, id := s.Retention(), l.id
 	return r != nil && r.Acked && !id.IsZero() && !s.LastID().Less(id) && (s.Shard() == nil || s.Shard().ShardOfID(id) == s.Shard().Number)
 }
 

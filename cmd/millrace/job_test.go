@@ -3,6 +3,7 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -160,9 +161,10 @@ func TestKeyedStreams(t *testing.T) {
 		{"", 1, "stream get q \x1b", `has no entry with k="\x1b"`},
 		{"", 0, "stream info q", "keys 3 tombstones 0 replaced 1"},
 		{"", 1, "dlq redrive q -g g", "after redriving 1 dead letter: the server keeps others"},
-		{"", 1, "dlq redrive q -g g", "the latest for its value of k"},
-		{"", 1, "stream set q --unique-by k", "--unique-by cannot be combined with --compact-by"},
+		{"", 1, "dlq redrive q -g g", "the same value of k, the dead letter is obsolete"},
+		{"", 1, "stream set q --unique-by k", "--unique-by cannot be combined with --compact-by: unset the stream's --compact-by first"},
 		{"", 0, "stream set q --unique-by k --unset compact-by", "Changed"},
+		{"", 0, "produce q --from " + os.DevNull, "open job has absorbed"},
 		{"XADD q * k z; XADD q * k z", 0, "stream info q", "open jobs 1 duplicates 1"},
 	})
 }

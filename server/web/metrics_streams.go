@@ -90,6 +90,7 @@ var ofStreams = []metric[stats.Stream]{
 
 var ofKeyedStreams = []metric[stats.Keys]{
 	{"millrace_stream_keys", "Keys that have a value with COMPACTBY, or open jobs with UNIQUEBY.", gauge, func(k *stats.Keys) float64 { return float64(k.Keys) }},
+	{"millrace_stream_tombstones", "Keys whose latest entry is a tombstone.", gauge, func(k *stats.Keys) float64 { return float64(k.Tombstones) }},
 	{"millrace_stream_replaced_entries", "Entries that a later one has replaced, and that wait for compaction.", gauge, func(k *stats.Keys) float64 { return float64(k.Replaced) }},
 	{"millrace_stream_unindexed_entries", "Entries that are still to be indexed after a change of COMPACTBY or TOMBSTONE.", gauge, func(k *stats.Keys) float64 { return float64(k.Unindexed) }},
 	{"millrace_stream_duplicates_total", "Entries that UNIQUEBY has not added, because their job was open.", counter, func(k *stats.Keys) float64 { return float64(k.Duplicates) }},

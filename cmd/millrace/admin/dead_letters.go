@@ -258,7 +258,8 @@ func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group 
 func (a *Admin) whyNotRedriven(ctx context.Context, stream string) string {
 	const usual = "unless its job was canceled, check the group's --filter"
 	if field, _ := a.compactedBy(ctx, stream); field != nil { // after an error, the other reasons remain
-		return usual + ", and whether its entry is still the latest for its value of " + field.Short()
+		return fmt.Sprintf("if a later entry has the same value of %s, the dead letter is obsolete, and you can delete it with XDEL; otherwise, %s",
+			field.Short(), usual)
 	}
 	return usual
 }

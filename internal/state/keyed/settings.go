@@ -47,11 +47,18 @@ func (s *Settings) KeyOf(fields [][]byte) (Key, bool) {
 	return Sum(value), true
 }
 
+// IsTombstone reports whether an entry has the TOMBSTONE field.
+func (s *Settings) IsTombstone(fields [][]byte) bool {
+	if !s.HasTombstone {
+		return false
+	}
+	_, ok := filter.Value(fields, s.Tombstone)
+	return ok
+}
+
 func (s *Settings) stateOf(fields [][]byte) state {
-	if s.HasTombstone {
-		if _, ok := filter.Value(fields, s.Tombstone); ok {
-			return tombstone
-		}
+	if s.IsTombstone(fields) {
+		return tombstone
 	}
 	return latest
 }
