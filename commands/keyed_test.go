@@ -374,6 +374,19 @@ func TestIdlePartitionCompactsInFewerLogEntries(t *testing.T) {
 	}
 }
 
+// Every replica, and every later release, must end a logged step at the same entry.
+func TestLoggedStepsOfIndexingKeepTheirLength(t *testing.T) {
+	m := queueWith(t, feature.Newest, "", "")
+	for i := range 2000 {
+		m.do("XADD", "jobs", "*", "k", fmt.Sprint(i))
+	}
+	m.expect(t, "XQ.SET jobs COMPACTBY k")
+	m.internal("tend 0 jobs")
+	m.expect(t, `XQ.INFO jobs => "keys", 256,`)
+	m.internal("tend +0 jobs")
+	m.expect(t, `XQ.INFO jobs => "keys", 1280,`)
+}
+
 func TestCompactionAfterGroupIdleNeverWaitsForTheDisk(t *testing.T) {
 	m := coldFeed(t)
 	m.expect(t, "XGROUP CREATE jobs g 0\nXQ.SET jobs GROUP g GROUPIDLE 100000\nPASS 0\nPASS 10")

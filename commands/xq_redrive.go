@@ -20,7 +20,7 @@ var xqRedrive = Parsed(Command{
 	Summary: "Moves dead letters back to their consumer group. Returns the ID to resume from (`0-0` at the end) and the number moved.",
 	Differences: "`COUNT` defaults to 100; the maximum is 1000. A job that was deleted from the stream regains its original ID if the stream has " +
 		"`ACKED`; otherwise it is appended as a new job. The call stops before retention would delete an unfinished job, and fails with " +
-		"`FULL` if it can move none. With `COMPACTBY`, a dead letter stays unless its entry is the latest of its key.",
+		"`FULL` if it can move none. With `COMPACTBY`, [obsolete dead letters](keyed-streams.md#compaction) stay.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(N) with N the number of dead letters scanned, at most ten times COUNT.",
 	Level: 2,
 	Arguments: []Argument{
