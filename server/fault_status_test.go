@@ -87,8 +87,10 @@ func (n *faultyNode) hang(t *testing.T) {
 
 // hangColdReads creates the cold stream s with the group g, and then blocks all reads of packs.
 func (n *faultyNode) hangColdReads(t *testing.T) {
-	servertest.AddEntries(t, dial(t, n.process), "s", 1, 200)
-	n.shows(t, "XGROUP CREATE s g 0", "OK")
+	for i := 1; i <= 200; i++ {
+		n.askAsLeader(t, fmt.Sprintf("XADD s %d-1 f %s", i, servertest.ValueOf(i)))
+	}
+	n.askAsLeader(t, "XGROUP CREATE s g 0")
 	n.shows(t, "DEBUG PACK", "")
 	n.hangPacks(t)
 }
@@ -268,8 +270,8 @@ func TestClusterReportsAStalledDisk(t *testing.T) {
 	b.shows(t, "MILLRACE REMOVE "+sick.id(), "^OK")
 }
 
-// askAsLeader is like ask for a request that will hang. A pause of the process can cause an election
-// before that. The node then rejects the request without reading, and is made the leader again.
+// askAsLeader is like ask for a node that must lead. Balancing, or an election after a pause of the
+// process, can depose it. It then rejects the request without reading, and is made the leader again.
 func (n *faultyNode) askAsLeader(t *testing.T, request string) (reply string) {
 	waittest.Until(t, "the node receives the request as the leader", func() bool {
 		reply = n.ask(t, request)
