@@ -1,7 +1,6 @@
 // Package raftshim is the transport and the stores that a replica gives to hashicorp/raft. It answers,
 // rewrites or delays messages where the library alone would lose acknowledged writes, serve stale reads or stop
-// making progress. Each rule has its own file; docs/contributing/decisions.md lists them with their
-// tests.
+// making progress. Each rule has its own file; DESIGN.md lists them with their tests.
 //
 // A replica uses a Shim in this order:
 //

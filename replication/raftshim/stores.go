@@ -15,7 +15,7 @@ import (
 )
 
 // Raft reaches its stores through the wrappers in this file, which handle the errors that it would
-// panic on or ignore. docs/contributing/decisions.md lists each call.
+// panic on or ignore. DESIGN.md lists each call.
 
 // retryEvery is the interval between the attempts of a write that Raft cannot continue without.
 const retryEvery = 100 * time.Millisecond
