@@ -29,7 +29,11 @@ func checkUnique(c *Call, name []byte, s *keyspace.StreamValue, fields [][]byte)
 	if _, foreign := s.FiltersBesides(x.UniqueBy); foreign {
 		return open, job // the group may accept this entry, and reject the open job
 	}
-	if job.key, job.opens = x.KeyOf(fields); !job.opens {
+	if isClientDeadLetter(fields) {
+		return open, job
+	}
+	job.key, job.opens = x.KeyOf(fields)
+	if !job.opens {
 		return open, job
 	}
 	id, _ := x.Latest(job.key)
@@ -38,6 +42,17 @@ func checkUnique(c *Call, name []byte, s *keyspace.StreamValue, fields [][]byte)
 	}
 	x.CountDuplicate()
 	return id, job
+}
+
+// isClientDeadLetter reports whether an entry is a dead letter that a client adds itself, as the Go
+// library does. The client then acknowledges the job, so an absorbed dead letter would be lost.
+func isClientDeadLetter(fields [][]byte) bool {
+	for i := 0; i < len(fields); i += 2 {
+		if string(fields[i]) == "dead-id" {
+			return true
+		}
+	}
+	return false
 }
 
 // isOpen reports whether an indexed job is still to be delivered to each group that accepts an entry

@@ -55,3 +55,16 @@ func TestKeyedTopicKeepsEveryDeadLetter(t *testing.T) {
 		}
 	}
 }
+
+func TestUniqueDeadLetterTopicKeepsEveryDeadLetter(t *testing.T) {
+	t.Parallel()
+	b := mustOpen(t, millracetest.Run(t).URL())
+	must.OK(t, b.Client().Do(t.Context(), "XQ.SET", "failed", "UNIQUEBY", "key").Err())
+	for _, m := range lettered("jobs", "doc", "ab") {
+		s := messaging.Subscription{Group: "g", DeadLetter: "failed"}
+		must.OK(t, b.Publish(t.Context(), messaging.Letter(&messaging.Delivery{Message: m}, s, errors.New("no"))))
+	}
+	if letters := lettersIn(t, b, "failed"); letters != "ab" {
+		t.Errorf("the dead letters are %q, want ab", letters)
+	}
+}
