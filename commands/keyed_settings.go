@@ -34,7 +34,7 @@ func retentionFor(old *keyspace.Retention, options [][]byte) (*keyspace.Retentio
 
 // blameKept adds to an error of XQ.ALTER that the stream already has the other kind of index, if so. old may be nil.
 func (a *alteration) blameKept(err error, old *keyspace.Retention) error {
-	if old == nil || !old.Keys.Enabled() {
+	if !errors.Is(err, errExcludes) || old == nil || !old.Keys.Enabled() {
 		return err
 	}
 	has, other := "UNIQUEBY", "COMPACTBY"

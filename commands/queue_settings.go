@@ -2,6 +2,7 @@ package commands
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -60,13 +61,16 @@ func (r *optionReader) readValues(o *queueopts.Option, into any) {
 	}
 }
 
+// errExcludes is the middle of the error for two options that exclude each other.
+var errExcludes = errors.New("cannot be combined with")
+
 // checkCombination returns an error if the options do not fit together.
 func checkCombination(given queueopts.Table) error {
 	has := func(token string) bool { return given.Find(token) != nil }
 	var missing, noQueue error
 	for _, o := range given {
 		if i := slices.IndexFunc(o.Excludes, has); i >= 0 {
-			return fmt.Errorf("ERR %s cannot be combined with %s", o.Token, o.Excludes[i])
+			return fmt.Errorf("ERR %s %w %s", o.Token, errExcludes, o.Excludes[i])
 		}
 		if len(o.Needs) > 0 && !slices.ContainsFunc(o.Needs, has) {
 			missing = cmp.Or(missing, fmt.Errorf("ERR %s needs %s", o.Token, strings.Join(o.Needs, " or ")))
