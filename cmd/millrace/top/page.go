@@ -117,7 +117,7 @@ func (p *page) findings(r *overview.Report) {
 		}
 		p.paragraph(sign, nil, i.About+" "+i.Text)
 	}
-	if more := r.Further(); more != "" {
+	if more := r.Further(overview.BriefFindings); more != "" {
 		p.paragraph("  ", p.quiet, more)
 	}
 }

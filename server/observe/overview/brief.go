@@ -12,6 +12,9 @@ const (
 	BriefStreams  = 8
 )
 
+// maxLines limits the findings that Lines returns, as millrace health reads at most 64 KiB.
+const maxLines = 100
+
 // Lines returns the first findings, one per line, a count of the rest, and the notes. The lines are displayed after this node's write status, so
 // if writes are refused, the findings that repeat the reason are omitted.
 func (r *Report) Lines() (lines []string) {
@@ -19,12 +22,12 @@ func (r *Report) Lines() (lines []string) {
 	if voters := r.lostVoters(); refuses && voters != "" {
 		lines = append(lines, voters)
 	}
-	for _, i := range r.Findings[:min(len(r.Findings), BriefFindings)] {
+	for _, i := range r.Findings[:min(len(r.Findings), maxLines)] {
 		if !refuses || i.Kind != Refuses && i.Kind != Leaderless {
 			lines = append(lines, inDatabase(i.About, i.Database)+" "+i.Text)
 		}
 	}
-	if more := r.Further(); more != "" {
+	if more := r.Further(maxLines); more != "" {
 		lines = append(lines, more)
 	}
 	for _, note := range r.Notes {
@@ -33,9 +36,9 @@ func (r *Report) Lines() (lines []string) {
 	return lines
 }
 
-// Further returns a text with the number of findings beyond the first BriefFindings, or "" if there are none.
-func (r *Report) Further() string {
-	more := len(r.Findings) - BriefFindings
+// Further returns a text with the number of findings beyond those shown, or "" if there are none.
+func (r *Report) Further(shown int) string {
+	more := len(r.Findings) - shown
 	if more <= 0 {
 		return ""
 	}

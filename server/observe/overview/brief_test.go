@@ -33,3 +33,10 @@ func TestLinesNameTheDatabaseOfAStream(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestLinesHaveUpToAHundredFindings(t *testing.T) {
+	r := overview.Report{Findings: make([]overview.Finding, 103)}
+	if got := r.Lines(); len(got) != 101 || got[100] != "3 more warnings" {
+		t.Errorf("got %d lines, the last %q; want 100 findings and the number of the others", len(got), got[len(got)-1])
+	}
+}

@@ -59,7 +59,7 @@ var checks = []check{
 		return when(n.UnsafeToStop, "may not start again if it stops now: its log can need lost pack files until it has taken a snapshot",
 			"Keep it running until this warning ends. The snapshot needs free disk space, and a pause in any split or merge, which is automatic.")
 	})},
-	{"old-entries-damaged", bad, eachNode((*Report).checkColdEntries)},
+	{"old-entries-damaged", bad, (*Report).checkColdEntries},
 	{"retention-zero", bad, (*Report).checkZeroLimits},
 	{"disk-slow", fault, eachNode(func(_ *Report, n *Node) Finding {
 		return when(n.DiskFault.Condition == fitness.Slow,

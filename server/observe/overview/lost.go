@@ -14,7 +14,27 @@ const (
 	maxLostRanges  = 10
 )
 
-func (r *Report) checkColdEntries(n *Node) Finding {
+// checkColdEntries reports damaged pack files. Nodes that have lost the same entries share a finding.
+func (r *Report) checkColdEntries() {
+	reported := map[string]int{} // the index of the finding that has a text
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		f := r.coldEntriesFinding(n)
+		if f.Says == "" {
+			continue
+		}
+		loss := describeLost(&n.ColdEntries) + r.lossRemedy(n, "")
+		if first, ok := reported[loss]; ok && n.ColdEntries.LostEntries > 0 {
+			r.Findings[first].Text += " Node " + n.Addr + " has lost the same entries."
+			continue
+		}
+		reported[loss] = len(r.Findings)
+		f.About = r.about(n)
+		r.add(f)
+	}
+}
+
+func (r *Report) coldEntriesFinding(n *Node) Finding {
 	cold := &n.ColdEntries
 	if cold.LostEntries == 0 {
 		return when(cold.Damaged > 0, "has corrupt or missing pack files (cold entries)",
@@ -24,19 +44,23 @@ func (r *Report) checkColdEntries(n *Node) Finding {
 	if !r.Standalone {
 		command += " --addr " + n.Addr
 	}
-	remedy := "Put the files back if you can, or delete these entries for good with " + command + "."
-	switch {
-	case n.UnsafeToStop:
-		remedy = "The next step follows once the node has taken a snapshot."
-	case slices.ContainsFunc(cold.Lost, func(l stats.LostRange) bool { return l.InLog }):
-		remedy = "Restart the node soon: its log can still rebuild entries. Delete any that remain lost with " + command + "."
-	case !r.Standalone:
-		remedy = "If a node is down, start it: it may have a copy. Otherwise delete these entries on all nodes, for good, with " + command + "."
-	}
 	return Finding{
 		Says: "cannot read " + display.Count(int(cold.LostEntries), "entry", "entries") + " in corrupt or missing pack files",
-		More: describeLost(cold) + " Backups, and commands that need them, fail. " + remedy,
+		More: describeLost(cold) + " More damage may be undetected. Backups, and commands that need these entries, fail. " + r.lossRemedy(n, command),
 	}
+}
+
+// lossRemedy returns the next step for a node that has lost entries. command deletes them.
+func (r *Report) lossRemedy(n *Node, command string) string {
+	switch {
+	case n.UnsafeToStop:
+		return "The next step follows once the node has taken a snapshot."
+	case slices.ContainsFunc(n.ColdEntries.Lost, func(l stats.LostRange) bool { return l.InLog }):
+		return "Restart the node soon: its log can still rebuild entries. Delete any that remain lost with " + command + "."
+	case !r.Standalone:
+		return "If a node is down, start it: it may have a copy. Otherwise delete these entries on all nodes, for good, with " + command + "."
+	}
+	return "Put the files back if you can, or delete these entries for good with " + command + "."
 }
 
 // describeLost returns a sentence for each of the first streams that have lost entries.
