@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -44,7 +45,13 @@ func newClusterPlace() *cobra.Command {
 			"the previous one, even while replicas are still moving.",
 		Example: "  millrace cluster place 2 5f1c22d07a9be431 77c2a1f0e09b4d10 e09b4d1077c2a1f0",
 		Args:    wantArgs(1, 1+maxNodes),
-	}, forwardTo("place", "placement scheduled"+seeStatus))
+	}, func(c *redisconn.Conn, cmd *cobra.Command, args []string) error {
+		err := manage(c, cmd, "placement scheduled"+seeStatus, "place", args...)
+		if err == nil && len(args) == 2 {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning: the partition will have a single replica, so losing that node's disk loses its data")
+		}
+		return err
+	})
 }
 
 // maxNodes is the maximum number of nodes in a cluster.

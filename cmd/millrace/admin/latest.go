@@ -28,7 +28,7 @@ func (a *Admin) Latest(ctx context.Context, name, value string) (Latest, error) 
 		return Latest{}, err
 	}
 	if field == nil {
-		return Latest{}, fmt.Errorf("stream %q is not compacted: set a field with millrace stream set --compact-by", name)
+		return Latest{}, fmt.Errorf("stream %q is not compacted, and only a stream with --compact-by supports lookups by key", name)
 	}
 	reply, err := a.Raw(ctx, "XQ.LATEST", name, value)
 	if err != nil {

@@ -2,10 +2,12 @@ package overview
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
@@ -22,7 +24,7 @@ func (s *Stream) Excess(settings []display.Text, m Measure) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", and ")
 }
 
-// compacted describes the entries that a new COMPACTBY or TOMBSTONE deletes, or returns "".
+// compacted describes the entries that a new COMPACTBY or TOMBSTONE, or a shorter COMPACTAFTER, deletes, or returns "".
 func (s *Stream) compacted(settings []display.Text) string {
 	isNew := func(token display.Text) (display.Text, bool) {
 		was, _ := queueopts.Get(s.Settings, token)
@@ -38,7 +40,19 @@ func (s *Stream) compacted(settings []display.Text) string {
 	if field, ok := isNew("TOMBSTONE"); ok {
 		return "each key whose latest entry has the field " + field.Short()
 	}
+	_, compacts := queueopts.Get(settings, "COMPACTBY")
+	if after := compactAfter(settings); compacts && after < compactAfter(s.Settings) && s.Length > 0 {
+		return "the replaced entries that are older than " + display.Short(after.Seconds())
+	}
 	return ""
+}
+
+func compactAfter(settings []display.Text) time.Duration {
+	ms := int64(keyed.DefaultCompactAfter)
+	if values, ok := queueopts.Get(settings, "COMPACTAFTER"); ok {
+		ms, _ = strconv.ParseInt(string(values[0]), 10, 64) // the node rejects an invalid value
+	}
+	return time.Duration(ms) * time.Millisecond
 }
 
 func (s *Stream) beyondLimits(settings []display.Text, m Measure) string {
