@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/millrace-io/millrace/internal/numeral"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -107,8 +107,6 @@ func choiceFlag(to *string, choices []string) pflag.Value {
 	}}
 }
 
-var entryID = regexp.MustCompile(`^\d+-\d+$`)
-
 // positionFlag accepts start, end, an entry ID or a time. seq completes the ID of a time.
 func positionFlag(to *streams.ID, seq uint64) pflag.Value {
 	return parsedFlag{kind: "time", set: func(text string) error {
@@ -119,7 +117,7 @@ func positionFlag(to *streams.ID, seq uint64) pflag.Value {
 			*to = streams.ID{}
 		case text == "end", text == "$":
 			*to = streams.MaxID
-		case isID && entryID.MatchString(text) && !idInSeconds.MatchString(text):
+		case isID && xqreply.IsFullID(text) && !idInSeconds.MatchString(text):
 			*to = id
 		case err != nil:
 			return errors.New(strings.NewReplacer("--at ", "", "a Unix time,", "a day like 2026-12-22 or yesterday, a Unix time,").Replace(err.Error()))

@@ -39,7 +39,7 @@ func (c *clientCommand) addJobRef() func(args []string) admin.JobRef {
 	group := c.addQueue()
 	byName := c.own.Flags.Bool("name", false, "the argument is a schedule's name, even if it looks like an ID")
 	return func(args []string) admin.JobRef {
-		return admin.JobRef{Stream: args[0], Group: *group, Job: args[1], ByName: *byName || !entryID.MatchString(args[1])}
+		return admin.JobRef{Stream: args[0], Group: *group, Job: args[1], ByName: *byName || !xqreply.IsFullID(args[1])}
 	}
 }
 

@@ -149,6 +149,17 @@ func TestJobsAndDeadLettersAreFoundByTheirFields(t *testing.T) {
 	})
 }
 
+func TestJobIsFoundBeforeTheFirstWorker(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XADD new 1-1 k v; XQ.SCHEDULE new 2030-12 IN 3600000 * k v", 0, "job show new 1-1", "waiting"},
+		{"", 0, "job show new 1-1 -g workers", "waiting"},
+		{"", 0, "job show new 2030-12", "scheduled"},
+		{"", 1, "job show new 9-9", "has no work queue"},
+		{"", 6, "job wait new 1-1 --timeout 300ms", "waiting"},
+		{"", 1, "job show q 4-1 -g misspelled", "misspelled"},
+	})
+}
+
 func TestKeyedStreams(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"", 1, "stream get q a", "is not compacted"},
@@ -156,6 +167,8 @@ func TestKeyedStreams(t *testing.T) {
 		{"", 1, "stream create t --key-field a --compact-by b", "same field as --key-field"},
 		{"", 1, "stream info t", "t"},
 		{"XQ.NACK q g c FAIL IDS 2 1-1 2-1", 0, "stream set q --compact-by k --compact-after 1h --yes", "Changed"},
+		{"", 64, "stream set q --compact-after 30m", "deletes the replaced entries that are older than 30"},
+		{"", 0, "stream set q --compact-after 2h", "Changed"},
 		{"", 0, "stream get q a", "3-1 k=a"},
 		{"", 0, "stream get q b --json", `"id": "2-1"`},
 		{"", 1, "stream get q \x1b", `has no entry with k="\x1b"`},

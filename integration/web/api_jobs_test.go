@@ -35,6 +35,17 @@ func addJobs(t *testing.T, c goredis.Client, n int) {
 	}
 }
 
+func TestAPIFollowsAJobFromBeforeTheFirstWorker(t *testing.T) {
+	t.Parallel()
+	p := node.NewServer(t, t.TempDir())
+	c := p.Client()
+	node.MustDo(t, c, "XADD", "s", 1, "f", "v")
+	follow := followFirstJob(t.Context(), t, api.NewJobsClient(grpcTo(t, p.Console())))
+	addJobs(t, c, 0)
+	node.MustDo(t, c, "XQ.ABORT", "s", "1-0")
+	wantLastState(t, follow, "cancelled")
+}
+
 // followFirstJob follows the job 1-0 of addJobs, and consumes its current state.
 func followFirstJob(ctx context.Context, t *testing.T, jobs api.JobsClient) api.Jobs_FollowClient {
 	t.Helper()

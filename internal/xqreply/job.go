@@ -1,6 +1,8 @@
 package xqreply
 
 import (
+	"regexp"
+
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/errcode"
@@ -38,6 +40,9 @@ type Job struct {
 func (j Job) Active() bool {
 	return j.State == JobWaiting || j.State == JobRunning || j.State == JobRetrying
 }
+
+// CanBlock reports whether XQ.JOB can wait for a change of an ongoing job. Otherwise the caller must poll.
+func (j Job) CanBlock() bool { return j.State != JobScheduled && j.Revision != "" }
 
 // Ongoing reports whether the job is active or scheduled, so that its state will change without an operator.
 func (j Job) Ongoing() bool { return j.Active() || j.State == JobScheduled }
@@ -86,3 +91,8 @@ func optional[T any](field any) *T {
 	}
 	return nil
 }
+
+var fullID = regexp.MustCompile(`^\d+-\d+$`)
+
+// IsFullID reports whether a text has the form in which replies give the ID of an entry. It can still be a name, such as "2030-12".
+func IsFullID(text string) bool { return fullID.MatchString(text) }

@@ -5,20 +5,43 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/streams"
 )
 
-// Job returns the state of a job.
+// Job returns the state of a job. Until a worker has set up the stream's first work queue, a job that
+// is scheduled or waiting is found in any group, and has no revision.
 func (c Client) Job(stream, group, id string) (xqreply.Job, error) {
-	return xqreply.JobOf(c.Do("XQ.JOB", stream, group, id))
+	return c.askJob(stream, group, id)
 }
 
-// NamedJob returns the state of a schedule, or of the latest job that it has added.
+// NamedJob is like Job for a schedule, or the latest job that it has added.
 func (c Client) NamedJob(stream, group, name string) (xqreply.Job, error) {
-	return xqreply.JobOf(c.Do("XQ.JOB", stream, group, "NAME", name))
+	return c.askJob(stream, group, "NAME", name)
+}
+
+func (c Client) askJob(stream, group string, selector ...any) (xqreply.Job, error) {
+	command := append([]any{"XQ.JOB", stream, group}, selector...)
+	j, noQueue := xqreply.JobOf(c.Do(command...))
+	if !lacksQueue(noQueue) {
+		return j, noQueue
+	}
+	queues, err := c.WorkQueues(stream)
+	isAsked := func(g xqreply.Group) bool { return g.Name == group }
+	if err != nil || len(queues) > 0 && !slices.ContainsFunc(queues, isAsked) { // the group's name is probably misspelled
+		return j, noQueue
+	}
+	j, err = xqreply.JobOf(c.Do(append(command, "ORNEW")...))
+	switch {
+	case errcode.Is(err, errcode.Syntax), errcode.IsBelowLevel(err): // a node before version 0.7.0
+		return j, noQueue
+	case err == nil && j.Revision == "" && j.State == xqreply.JobUnknown:
+		return j, noQueue
+	}
+	return j, err
 }
 
 // IsID reports whether a text can be the ID of an entry. It can still be a name, such as "2030-12".
@@ -29,25 +52,21 @@ func IsID(ref string) bool {
 
 // FindJob returns the state of a job. ref is its ID, or the name of its schedule.
 func (c Client) FindJob(stream, group, ref string) (xqreply.Job, error) {
-	return c.findJob(stream, group, ref)
-}
-
-func (c Client) findJob(stream, group, ref string, options ...any) (xqreply.Job, error) {
-	ask := func(selector ...any) (xqreply.Job, error) {
-		return xqreply.JobOf(c.Do(slices.Concat([]any{"XQ.JOB", stream, group}, selector, options)...))
-	}
 	if !IsID(ref) {
-		return ask("NAME", ref)
+		return c.NamedJob(stream, group, ref)
 	}
-	j, err := ask(ref)
-	if err != nil || j.State != xqreply.JobUnknown {
+	j, err := c.Job(stream, group, ref)
+	if j.State != xqreply.JobUnknown && !lacksQueue(err) {
 		return j, err
 	}
-	if named, err := ask("NAME", ref); err != nil || named.State != xqreply.JobUnknown {
-		return named, err
+	named, namedErr := c.NamedJob(stream, group, ref)
+	if err == nil && named.State == xqreply.JobUnknown {
+		return j, nil
 	}
-	return j, nil
+	return named, namedErr
 }
+
+func lacksQueue(err error) bool { return errcode.Is(err, errcode.NoGroup, errcode.NotAQueue) }
 
 // AwaitJob is like Job, but blocks while the job is active and, unless since is empty, has that revision.
 func (c Client) AwaitJob(stream, group, id, since string, timeout time.Duration) (xqreply.Job, error) {

@@ -86,8 +86,8 @@ func (c Client) cancelIndirectly(stream, ref string) (bool, error) {
 
 // cancelEarly cancels a job that waits for the first worker, which will create its group.
 func (c Client) cancelEarly(stream, ref string) (bool, error) {
-	j, err := c.findJob(stream, "", ref, "ORNEW")
-	if errcode.Is(err, errcode.Syntax, errcode.NoGroup) { // a node before version 0.7.0, or a deleted stream
+	j, err := c.FindJob(stream, "", ref)
+	if errcode.Is(err, errcode.NoGroup) {
 		return false, nil
 	}
 	if err != nil || j.State != xqreply.JobWaiting {

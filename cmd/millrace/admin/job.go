@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -72,6 +73,8 @@ type JobRef struct {
 	ByName bool
 }
 
+var errNoQueue = errors.New("has no work queue: that is a group with --ack-wait")
+
 // chooseQueue returns group or, if that is empty, the only work queue of a stream.
 func (a *Admin) chooseQueue(ctx context.Context, stream, group string) (string, error) {
 	if group != "" {
@@ -86,14 +89,29 @@ func (a *Admin) chooseQueue(ctx context.Context, stream, group string) (string, 
 	case err != nil:
 		return "", err
 	case len(queues) == 0:
-		return "", fmt.Errorf("stream %q has no work queue: that is a group with --ack-wait", stream)
+		return "", fmt.Errorf("stream %q %w", stream, errNoQueue)
 	case len(queues) > 1:
 		return "", fmt.Errorf("stream %q has several work queues, such as %q and %q: pass --group", stream, queues[0].Name, queues[1].Name)
 	}
 	return queues[0].Name, nil
 }
 
-func (a *Admin) readJob(ctx context.Context, r JobRef) (xqreply.Job, error) {
+// readJob returns the state of a job. It sets r.Group once the stream has a work queue.
+func (a *Admin) readJob(ctx context.Context, r *JobRef) (_ xqreply.Job, err error) {
+	r.Group, err = a.chooseQueue(ctx, r.Stream, r.Group)
+	if errors.Is(err, errNoQueue) {
+		if j, err := a.lookUpJob(ctx, r); err == nil {
+			return j, nil
+		}
+		r.Group, err = a.chooseQueue(ctx, r.Stream, "") // the first worker may just have started
+	}
+	if err != nil {
+		return xqreply.Job{}, err
+	}
+	return a.lookUpJob(ctx, r)
+}
+
+func (a *Admin) lookUpJob(ctx context.Context, r *JobRef) (xqreply.Job, error) {
 	if r.ByName {
 		return a.XQ(ctx).NamedJob(r.Stream, r.Group, r.Job)
 	}
@@ -101,38 +119,30 @@ func (a *Admin) readJob(ctx context.Context, r JobRef) (xqreply.Job, error) {
 }
 
 // ShowJob returns the current state of a job.
-func (a *Admin) ShowJob(ctx context.Context, r JobRef) (_ Job, err error) {
-	r.Group, err = a.chooseQueue(ctx, r.Stream, r.Group)
-	if err != nil {
-		return Job{}, err
-	}
-	j, err := a.readJob(ctx, r)
+func (a *Admin) ShowJob(ctx context.Context, r JobRef) (Job, error) {
+	j, err := a.readJob(ctx, &r)
 	return jobOf(r.Group, j), err
 }
 
 const (
 	// jobBlock is how long one XQ.JOB blocks. The session takes a longer silence for an outage.
 	jobBlock = 2 * time.Second
-	// schedulePoll is the interval at which a schedule is read, because XQ.JOB cannot block on a name.
-	schedulePoll = 250 * time.Millisecond
+	// jobPoll is the interval at which a job is read while XQ.JOB cannot block on it.
+	jobPoll = 250 * time.Millisecond
 )
 
 // AwaitJob returns the outcome of a job, or its state after a timeout other than 0. It follows a job
 // that was redriven under a new ID.
-func (a *Admin) AwaitJob(ctx context.Context, r JobRef, timeout time.Duration) (_ Job, err error) {
+func (a *Admin) AwaitJob(ctx context.Context, r JobRef, timeout time.Duration) (Job, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(timeout, math.MaxInt64))
 	defer cancel()
 	deadline, _ := ctx.Deadline()
-	r.Group, err = a.chooseQueue(ctx, r.Stream, r.Group)
-	if err != nil {
-		return Job{}, err
-	}
-	j, err := a.readJob(ctx, r)
+	j, err := a.readJob(ctx, &r)
 	for err == nil && ctx.Err() == nil {
 		switch {
-		case j.State == xqreply.JobScheduled:
-			syncx.Sleep(ctx, schedulePoll)
-			j, err = a.readJob(ctx, r)
+		case j.Ongoing() && !j.CanBlock():
+			syncx.Sleep(ctx, jobPoll)
+			j, err = a.readJob(ctx, &r)
 		case j.Active(), j.RedrivenAs != "":
 			j, err = a.XQ(ctx).AwaitJob(r.Stream, r.Group, cmp.Or(j.RedrivenAs, j.ID), "", min(jobBlock, time.Until(deadline)))
 		default:

@@ -7,7 +7,6 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/xqreply"
-	"github.com/millrace-io/millrace/server/web/readtoken"
 )
 
 // jobs implements the Jobs service. Follow is in jobs_follow.go.
@@ -23,7 +22,7 @@ func (j *jobs) Get(ctx context.Context, r *millracev1.JobRequest) (*millracev1.J
 
 // find looks up a job by its ID or name. A token for an ID does not permit a schedule that has the same text as its name.
 func (j *jobs) find(ctx context.Context, r *millracev1.JobRequest) (xqreply.Job, error) {
-	if grantOf(ctx) != nil && readtoken.IsID(r.Id) {
+	if grantOf(ctx) != nil && xqreply.IsFullID(r.Id) {
 		return j.xq(ctx).Job(r.Stream, r.Group, r.Id)
 	}
 	if grantOf(ctx) != nil {

@@ -44,7 +44,7 @@ func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServe
 			}
 			sent = visible
 		}
-		if job.State == xqreply.JobScheduled || !watch.await(ctx, job.Revision) {
+		if !job.CanBlock() || !watch.await(ctx, job.Revision) {
 			syncx.Sleep(ctx, jobPollEvery)
 		}
 		if ctx.Err() != nil {

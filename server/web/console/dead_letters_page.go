@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
@@ -145,7 +146,7 @@ func (page *deadLettersPage) list(r *request, in subject, before string) error {
 	if err != nil {
 		return err
 	}
-	if idPattern.MatchString(before) {
+	if xqreply.IsFullID(before) {
 		s.Next = "(" + before
 	}
 	err = s.each(r, in, func(raw any) bool {
@@ -209,7 +210,7 @@ func (r deadLetterRow) Key() string {
 // parseDeadLetterKey parses the result of Key.
 func parseDeadLetterKey(key string) (in subject, id string, ok bool) {
 	q, err := url.ParseQuery(key)
-	if err != nil || !idPattern.MatchString(q.Get("id")) {
+	if err != nil || !xqreply.IsFullID(q.Get("id")) {
 		return in, "", false
 	}
 	c, err := unpacked(key)

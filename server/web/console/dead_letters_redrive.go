@@ -38,7 +38,7 @@ func (r *request) selectedDeadLetters(p subject) (to string, wants func(deadLett
 		return "", nil, errors.Join(err, errors.New("there are no dead letters"))
 	}
 	to = newest[0].ID
-	if shown := r.PostFormValue("last"); idPattern.MatchString(shown) {
+	if shown := r.PostFormValue("last"); xqreply.IsFullID(shown) {
 		to = shown
 	}
 	words := r.PostForm["cause"]

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -32,7 +33,7 @@ func loadEntry(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	page := &entryPage{subject: p.To(""), ID: r.URL.Query().Get("id")}
-	if !idPattern.MatchString(page.ID) {
+	if !xqreply.IsFullID(page.ID) {
 		return "", nil, errEntryID
 	}
 	found, err := r.do("XRANGE", p.Stream, page.ID, page.ID).Slice()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -24,7 +25,7 @@ func loadFind(r *request) (string, any, error) {
 	if page.Text == "" {
 		return "Search", page, nil
 	}
-	if idPattern.MatchString(page.Text) {
+	if xqreply.IsFullID(page.Text) {
 		with, err := r.streamsWith(page.Text)
 		if len(with) == 1 && r.Header.Get("Accept") != "text/event-stream" {
 			return "", nil, redirect(with[0].Entry(page.Text))

@@ -29,7 +29,7 @@ func loadJob(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	ref := r.URL.Query().Get("id")
-	if id := strings.TrimSpace(ref); idPattern.MatchString(id) {
+	if id := strings.TrimSpace(ref); xqreply.IsFullID(id) {
 		ref = id
 	}
 	g, err := r.group(p)

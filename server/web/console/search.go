@@ -2,7 +2,6 @@ package console
 
 import (
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -39,8 +38,6 @@ type search struct {
 	name, value string
 	pageSize    int // number of entries to read in the next page
 }
-
-var idPattern = regexp.MustCompile(`^[0-9]+-[0-9]+$`)
 
 // newSearch returns a search for the page's fields: a start time, a text, and the ID at which to continue.
 func newSearch(from, text, next string, zone *time.Location) (*search, error) {

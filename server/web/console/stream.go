@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
 )
@@ -39,7 +40,7 @@ func loadStream(r *request) (string, any, error) {
 	}
 	chosen := p.Group
 	p = p.To("")
-	if id := cmp.Or(r.URL.Query().Get("id"), strings.TrimSpace(r.URL.Query().Get("text"))); idPattern.MatchString(id) {
+	if id := cmp.Or(r.URL.Query().Get("id"), strings.TrimSpace(r.URL.Query().Get("text"))); xqreply.IsFullID(id) {
 		return "", nil, redirect(p.Entry(id))
 	}
 	s, err := r.stream(p)

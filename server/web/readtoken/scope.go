@@ -2,7 +2,6 @@ package readtoken
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -19,13 +18,8 @@ type Scope struct {
 type Job struct {
 	Stream string `json:"stream"`
 	Group  string `json:"group"`
-	ID     string `json:"id"` // of the entry if IsID, and otherwise the name of a schedule
+	ID     string `json:"id"` // of an entry, such as 5-0, or else the name of a schedule
 }
-
-var fullID = regexp.MustCompile(`^\d+-\d+$`)
-
-// IsID reports whether Job.ID names an entry.
-func IsID(id string) bool { return fullID.MatchString(id) }
 
 func (j Job) incomplete() bool { return j.Stream == "" || j.Group == "" || j.ID == "" }
 
