@@ -20,6 +20,9 @@ type Form struct {
 	KeepsLevel bool
 }
 
+// ErrLevelNotRaised ends the error of a standalone node that could raise its feature level for a command, but has not.
+var ErrLevelNotRaised = errors.New("is not available yet: to enable it, run millrace cluster upgrade, which prevents a downgrade")
+
 // KeepsLevel reports whether the arguments select a form that must not raise the feature level.
 func (c *Command) KeepsLevel(args [][]byte) bool {
 	return slices.ContainsFunc(c.Forms, func(f Form) bool { return f.KeepsLevel && f.Is(args) })

@@ -114,9 +114,6 @@ func (s *Session) check(cmd *commands.Command, sl *slot) error {
 	if denial := s.denied(sl, cmd, s.info.db); denial != nil {
 		return denial
 	}
-	if err := s.checkLevel(cmd, sl.args); err != nil {
-		return err
-	}
 	if err := s.checkAfterHangUp(cmd); err != nil {
 		return err
 	}
@@ -130,7 +127,10 @@ func (s *Session) check(cmd *commands.Command, sl *slot) error {
 		cmd.SettingsExceedMemory(s.server.node, s.info.db, sl.args) {
 		return cmd.WithSpaceAdvice(s.server.node.MemoryError())
 	}
-	return s.pubsub.check(cmd, s.info.proto)
+	if err := s.pubsub.check(cmd, s.info.proto); err != nil {
+		return err
+	}
+	return s.checkLevel(cmd, sl.args) // last, because it can raise the level
 }
 
 // checkLevel returns an error if the command, or this form of it, needs a higher feature level than the log allows. Reads are exempt
@@ -140,8 +140,12 @@ func (s *Session) checkLevel(cmd *commands.Command, args [][]byte) error {
 		return nil
 	}
 	level, what := cmd.Needs(args)
-	if level > cmd.Level && cmd.KeepsLevel(args) {
-		return s.server.options.HasLevel(level, what)
+	err := s.server.options.HasLevel(level, what)
+	if !errors.Is(err, commands.ErrLevelNotRaised) || level > cmd.Level && cmd.KeepsLevel(args) {
+		return err
+	}
+	if s.tx == nil && cmd.NeedsPartition() && s.checkArguments(cmd, args) != nil {
+		return nil // the command will fail before it is logged, so it need not prevent a rollback
 	}
 	return s.server.options.Allows(level, what)
 }

@@ -51,7 +51,7 @@ func live(t *testing.T, disk vfs.FS, table *commands.Table, use func(*servertest
 func TestDirectoryAndVersions(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
-	older, newer := commandstest.OlderTable("append"), commandstest.NewerTable("append", "xlen")
+	older, newer := commandstest.OlderTable("append"), commandstest.NewerTable("append", "xlen", "xtrim")
 	before, after := fmt.Sprint(older.Level()), fmt.Sprint(newer.Level())
 	want := func(c *servertest.Client, command string, want any) {
 		t.Helper()
@@ -73,6 +73,9 @@ func TestDirectoryAndVersions(t *testing.T) {
 		{table: older, use: func(c *servertest.Client) { want(c, "SET k a", "OK") }},
 		{table: newer, use: func(c *servertest.Client) {
 			want(c, "XLEN s", int64(0)) // new, too, but it only reads
+			if reply := fmt.Sprint(c.Do(t, "XTRIM s NONSENSE 1")); !strings.Contains(reply, "syntax error") { // a new write, but invalid
+				t.Errorf("XTRIM returns %s, want a syntax error", reply)
+			}
 			want(c, "SET k b", "OK")
 			want(c, "SAVE", "OK")
 			if got := level(c); got != before {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
@@ -47,8 +48,11 @@ func (s *Set) Allows(level uint32, what string) error {
 
 // HasLevel is like Allows, but a standalone node returns an error too.
 func (s *Set) HasLevel(level uint32, what string) error {
-	if lowest, _ := s.Levels(); s.o.Cluster == nil && level > max(lowest, s.allowed.Load()) {
-		return fmt.Errorf("ERR %s is not available yet: to enable it, run millrace cluster upgrade, which prevents a downgrade", what)
+	if level <= s.allowed.Load() {
+		return nil
+	}
+	if lowest, _ := s.Levels(); s.o.Cluster == nil && level > lowest {
+		return fmt.Errorf("ERR %s %w", what, commands.ErrLevelNotRaised)
 	}
 	return s.Allows(level, what)
 }

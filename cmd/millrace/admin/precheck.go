@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/display"
@@ -61,6 +62,21 @@ func (a *Admin) checkDeadLetterKey(ctx context.Context, settings Settings) error
 func checkZeroLimits(old, next []display.Text) error {
 	if err := commands.CheckZeroLimits(old, next); err != nil {
 		return withFlagNames(redisconn.Error(err.Error()))
+	}
+	return nil
+}
+
+// checkNeeds rejects an option of a stream that lacks another one in next. A node would have to log
+// the command to find that out, which can raise its feature level.
+func (s *Settings) checkNeeds(next []display.Text) error {
+	has := func(token string) bool {
+		_, ok := queueopts.Get(next, display.Text(token))
+		return ok
+	}
+	for _, option := range queueopts.Split(s.Set) {
+		if o := queueopts.Stream.Find(string(option[0])); o != nil && len(o.Needs) > 0 && !slices.ContainsFunc(o.Needs, has) {
+			return withFlagNames(redisconn.Error("ERR " + o.Token + " needs " + strings.Join(o.Needs, " or ")))
+		}
 	}
 	return nil
 }

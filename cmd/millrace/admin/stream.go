@@ -170,7 +170,7 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 		return Done{}, err
 	}
 	next, err := settings.applyTo(name, s.Settings)
-	if err := cmp.Or(err, checkZeroLimits(s.Settings, next)); err != nil {
+	if err := cmp.Or(err, checkZeroLimits(s.Settings, next), settings.checkNeeds(next)); err != nil {
 		return Done{}, err
 	}
 	excess := s.Excess(next, overview.Measure{

@@ -20,9 +20,9 @@ import (
 // targetCheck finds the reasons for which a node would reject a part of an import, before the first
 // key is written. Its methods pipeline their commands, and finish returns the first error.
 //
-// A node checks permissions and the feature level before it parses arguments. So a probe is the real
-// command with an invalid argument, or on a missing key. ACL DRYRUN and MULTI are not used, because
-// they need permissions that the import does not.
+// A node checks permissions, and in a cluster the feature level, before it parses arguments. So a
+// probe is the real command with an invalid argument, or on a missing key. ACL DRYRUN and MULTI are
+// not used, because they need permissions that the import does not.
 type targetCheck struct {
 	node         *Loader
 	table        *commands.Table
