@@ -155,6 +155,19 @@ func isReplaced(s *keyspace.StreamValue, l deadLetter) (bool, error) {
 	return id != l.id || !isOriginal(s, l), nil
 }
 
+// isSuperseded is like isReplaced for an entry of the stream, whose index must be complete.
+func isSuperseded(s *keyspace.StreamValue, id streams.ID) bool {
+	if x := s.Index(); x == nil || !x.Compacts {
+		return false
+	}
+	cur := s.Range(id, id)
+	if !cur.Next() {
+		return false
+	}
+	replaced, _ := isReplaced(s, deadLetter{id: id, fields: cur.AppendFields(nil)}) // it fails only during indexing
+	return replaced
+}
+
 // compactionKey returns the key of an entry, if it has one and the stream is compacted.
 func compactionKey(s *keyspace.StreamValue, fields [][]byte) (keyed.Key, bool) {
 	if x := s.Index(); x != nil && x.Compacts {

@@ -12,7 +12,8 @@ var xqRetry = Parsed(Command{
 	Name: "xq.retry", Syntax: "XQ.RETRY key group id [id ...]",
 	Summary: "Retries parked jobs, and ends the backoff of jobs that are retrying.",
 	Differences: "Returns a number per ID: 1 if the job is parked or retrying, or 0 (the job is unchanged). A parked job starts again with " +
-		"its first attempt, and a retrying one keeps its attempts. The group's order and limits still apply. For dead jobs, use XQ.REDRIVE.",
+		"its first attempt, and a retrying one keeps its attempts. The group's order and limits still apply. With `COMPACTBY`, a parked job " +
+		"that a later entry has replaced returns 0. For dead jobs, use XQ.REDRIVE.",
 	Since: "0.7.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of pending entries.",
 	Level:     feature.Retry,
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "id", Type: "string", Multiple: true}},
@@ -32,6 +33,9 @@ func runXQRetry(c *Call, ids [][]byte) error {
 	}
 	if !q.Policy().Queue() {
 		return errNotQueue
+	}
+	if x := q.s.Index(); x != nil && x.Compacts && x.Building() {
+		return errIndexing
 	}
 	c.Out = wire.AppendArray(c.Out, len(ids))
 	for _, text := range ids {
@@ -54,6 +58,8 @@ func retryJob(c *Call, q *queueGroup, id streams.ID) bool {
 		return false
 	}
 	switch state := q.Job(q.s.Stream, id, c.Now, c.LeaderSince).State; {
+	case state == groups.JobParked && isSuperseded(q.s, id):
+		return false
 	case state == groups.JobParked:
 		q.Ack(id)
 		offerAgain(c, q.s, q.Group, id)

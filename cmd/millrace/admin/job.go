@@ -196,7 +196,7 @@ func (a *Admin) RetryJobs(ctx context.Context, stream, group string, refs []stri
 	}
 	count := display.Count(len(refs)-len(others), "job", "jobs")
 	if others != nil {
-		return Done{}, fmt.Errorf("retried %s; neither parked nor retrying: %s; for dead jobs, use millrace dlq redrive", count, strings.Join(others, ", "))
+		return Done{}, fmt.Errorf("retried %s; neither parked nor retrying, or replaced by a later entry: %s; for dead jobs, use millrace dlq redrive", count, strings.Join(others, ", "))
 	}
 	return done(len(refs), "Retried %s.", count), nil
 }
