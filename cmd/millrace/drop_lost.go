@@ -56,6 +56,10 @@ func dropLost(c *redisconn.Conn, cmd *cobra.Command, yes, known bool) error {
 	if slices.ContainsFunc(lost.Ranges, func(r stats.LostRange) bool { return r.InLog }) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: a restart of the node would rebuild some or all of these entries from its log")
 	}
+	if i := slices.IndexFunc(lost.Ranges, func(r stats.LostRange) bool { return r.Compacted }); i >= 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: stream %q is compacted, so its consumers can keep outdated or deleted keys: "+
+			"afterwards, add the current value or a tombstone for each key again\n", string(lost.Ranges[i].Stream))
+	}
 	if err := confirmEffect(cmd, yes, "deletes "+entries+" for good"+levelEffect(c, cmd, feature.LostJobs)); err != nil {
 		return err
 	}

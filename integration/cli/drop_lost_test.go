@@ -16,7 +16,7 @@ func TestDropLostAsksFirst(t *testing.T) {
 	p := node.NewServer(t, dir, "--enable-debug-command", "local")
 	sh := node.NewShell(t, p.Addr)
 	sh.Succeeds("millrace drop-lost", "no lost entries")
-	for _, command := range []string{"XADD s 1-1 f v", "XADD s 2-1 f v", "DEBUG PACK ALL", "XADD s 3-1 f v", "SAVE", "SET k v", "SAVE"} {
+	for _, command := range []string{"XQ.SET s COMPACTBY k", "XADD s 1-1 f v", "XADD s 2-1 f v", "DEBUG PACK ALL", "XADD s 3-1 f v", "SAVE", "SET k v", "SAVE"} {
 		sh.Do(command)
 	}
 	p.MustStop()
@@ -35,7 +35,8 @@ func TestDropLostAsksFirst(t *testing.T) {
 			t.Errorf("the API answers %s, want %d", response.Status, want)
 		}
 	}
-	sh.Succeeds("! millrace drop-lost </dev/null 2>&1", `lost: 2 entries from 1-1 to 2-1 of stream "s"`, "deletes 2 entries for good", "--yes")
+	sh.Succeeds("! millrace drop-lost </dev/null 2>&1", `lost: 2 entries from 1-1 to 2-1 of stream "s"`, `stream "s" is compacted`,
+		"deletes 2 entries for good", "--yes")
 	wantStatus(http.StatusInternalServerError)
 	sh.Succeeds("millrace drop-lost --yes", "deleted 2 entries")
 	wantStatus(http.StatusOK)

@@ -18,6 +18,8 @@ type LostRange struct {
 	Entries  uint64       `json:"entries"`
 	// InLog is true if a restart of the node rebuilds the entries from its log.
 	InLog bool `json:"in_log,omitempty"`
+	// Compacted is true if the stream has COMPACTBY.
+	Compacted bool `json:"compacted,omitempty"`
 }
 
 // IDs describes the range within its stream, as in "14 entries from 5-0 to 18-0".

@@ -37,9 +37,10 @@ type survey struct {
 // lostRun is a run of a stream's consecutive blocks that are unreadable.
 type lostRun struct {
 	commands.PackRange
-	replica *Replica
-	entries uint64
-	inLog   bool // see Replica.rebuilds
+	replica   *Replica
+	entries   uint64
+	inLog     bool // see Replica.rebuilds
+	compacted bool
 }
 
 func (s *survey) usesLostPacks() bool { return len(s.runs) > 0 || len(s.salvage) > 0 }
@@ -49,7 +50,7 @@ func (s *survey) ranges(limit int) (all []stats.LostRange) {
 	for _, run := range s.runs[:min(limit, len(s.runs))] {
 		r := stats.LostRange{
 			Database: run.DB, Stream: display.Text(topic.NameOf(run.Name)),
-			First: run.From.String(), Last: run.To.String(), Entries: run.entries, InLog: run.inLog,
+			First: run.From.String(), Last: run.To.String(), Entries: run.entries, InLog: run.inLog, Compacted: run.compacted,
 		}
 		if string(r.Stream) != run.Name {
 			shard, _ := topic.ParseShardKey([]byte(run.Name))
@@ -117,10 +118,14 @@ func (s *survey) addRuns(r *Replica, v *keyspace.View, lost map[*packs.Record]lo
 			previous = streams.Held{}
 			return true
 		}
-		run := lostRun{commands.PackRange{StreamName: name, From: h.FirstLive, To: h.LastLive}, r, h.Entries, rebuilds(record.Key())}
+		stream := streamIn(v, name)
+		run := lostRun{
+			PackRange: commands.PackRange{StreamName: name, From: h.FirstLive, To: h.LastLive}, replica: r, entries: h.Entries,
+			inLog: rebuilds(record.Key()), compacted: stream.Index() != nil && stream.Index().Compacts,
+		}
 		s.blocks[record] = append(s.blocks[record], rangeOf(h))
 		s.entries += h.Entries
-		if last := len(s.runs) - 1; previous.Pack != nil && s.runs[last].continuesWith(run) && adjacent(v, name, previous, h) {
+		if last := len(s.runs) - 1; previous.Pack != nil && s.runs[last].continuesWith(run) && stream.Adjacent(previous, h) {
 			s.runs[last].To = run.To
 			s.runs[last].entries += run.entries
 		} else {
@@ -135,10 +140,11 @@ func (r lostRun) continuesWith(next lostRun) bool {
 	return r.StreamName == next.StreamName && r.inLog == next.inLog
 }
 
-func adjacent(v *keyspace.View, name keyspace.StreamName, a, b streams.Held) bool {
+// streamIn returns a stream whose blocks the view has listed.
+func streamIn(v *keyspace.View, name keyspace.StreamName) *keyspace.StreamValue {
 	k, _ := v.DB(name.DB).Get([]byte(name.Name), 0)
-	s, _ := k.Stream() // the view has just listed its blocks
-	return s.Adjacent(a, b)
+	s, _ := k.Stream()
+	return s
 }
 
 // trackLosses keeps the survey current, and salvages intact blocks, until ctx ends.

@@ -33,7 +33,7 @@ func (p *Packer) Purge(ctx context.Context, replaceSnapshots func(context.Contex
 		}
 	}
 	if p.store.damaged.count() > 0 { // a repair may be writing a swept pack again
-		return errors.New("a pack file is damaged: wait for its repair, or run millrace check")
+		return errors.New("a pack file is damaged: run millrace health for the next step")
 	}
 	purge := p.store.files.BeginPurge()
 	if err := p.store.replaceFiles(ctx, purge); err != nil {
