@@ -37,7 +37,7 @@ func newDLQList() *cobra.Command {
 func newDLQRedrive() *cobra.Command {
 	c := newClientCommand("redrive stream [id ...]", "Return all or some dead letters to their group",
 		"  millrace dlq redrive jobs --group crew")
-	group := c.own.Flags.StringP("group", "g", "", "`name` of the group")
+	group := c.own.Flags.StringP("group", "g", "", "`name` of the group (required)")
 	filters := c.own.Flags.StringArray("filter", nil, deadLetterFilterUsage)
 	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		only, err := parseFilter(*filters)

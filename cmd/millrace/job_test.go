@@ -48,7 +48,7 @@ func TestJobList(t *testing.T) {
 
 func TestJobRetryAndDroppedResult(t *testing.T) {
 	playJobRows(t, []jobRow{
-		{"XQ.ALTER q GROUP g UNSET DEADLETTER; XQ.NACK q g c FATAL IDS 2 1-1 3-1 ERROR boom", 1, "job retry q 1-1 2-1", "retried 1 job; neither parked nor retrying: 2-1"},
+		{"XQ.ALTER q GROUP g UNSET DEADLETTER; XQ.NACK q g c FATAL IDS 2 1-1 3-1 ERROR boom", 1, "job retry q 1-1 2-1", "retried 1 job; neither parked nor retrying, or replaced by a later entry: 2-1"},
 		{"", 0, "job show q 1-1", "waiting"},
 		{"XQ.ACK q g 2-1 x DROPPED", 0, "job show q 2-1", "result (dropped"},
 		{"", 0, "job show q 2-1 --json", `"result": null, "result_dropped": true`},
@@ -166,6 +166,7 @@ func TestKeyedStreams(t *testing.T) {
 		{"", 1, "stream create t --tombstone gone", "--tombstone needs --compact-by"},
 		{"", 1, "stream create t --key-field a --compact-by b", "same field as --key-field"},
 		{"", 1, "stream info t", "t"},
+		{"", 1, "stream set q --compact-after 1h", "--compact-after needs --compact-by"},
 		{"XQ.NACK q g c FAIL IDS 2 1-1 2-1", 0, "stream set q --compact-by k --compact-after 1h --yes", "Changed"},
 		{"", 64, "stream set q --compact-after 30m", "deletes the replaced entries that are older than 30"},
 		{"", 0, "stream set q --compact-after 2h", "Changed"},
@@ -173,7 +174,7 @@ func TestKeyedStreams(t *testing.T) {
 		{"", 0, "stream get q b --json", `"id": "2-1"`},
 		{"", 1, "stream get q \x1b", `has no entry with k="\x1b"`},
 		{"", 0, "stream info q", "keys 3 tombstones 0 replaced 1"},
-		{"", 1, "dlq redrive q -g g", "after redriving 1 dead letter: the server keeps others"},
+		{"", 1, "dlq redrive q -g g --filter k=*", "redrove 1 dead letter, but the server keeps 1,"},
 		{"", 1, "dlq redrive q -g g", "the same value of k, the dead letter is obsolete"},
 		{"", 1, "stream set q --unique-by k", "--unique-by cannot be combined with --compact-by: unset the stream's --compact-by first"},
 		{"", 0, "stream set q --unique-by k --unset compact-by", "Changed"},

@@ -204,55 +204,64 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 	if len(ids) == 0 && !newest.IsZero() {
 		ranges = []client.Range{{Stream: dead, To: newest}}
 	}
-	moved := 0
+	r := redrive{Admin: a, of: origin{dead, stream, group}}
 	for i := 0; i < len(ranges) && err == nil; i++ {
-		var n int
-		n, err = a.redriveMatches(ctx, ranges[i], stream, group, only)
-		moved += n
-		if err == nil && n == 0 && len(ids) > 0 {
+		before := r.moved + r.kept
+		err = r.moveMatches(ctx, ranges[i], only)
+		if err == nil && r.moved+r.kept == before && len(ids) > 0 {
 			err = fmt.Errorf("%s is no dead letter of this group", ids[i])
 		}
 	}
-	count := display.Count(moved, "dead letter", "dead letters")
-	if err != nil {
+	count := display.Count(r.moved, "dead letter", "dead letters")
+	switch {
+	case err != nil:
 		return Done{}, fmt.Errorf("stopped after redriving %s: %w", count, redisconn.ExplainDeadLetterKey(err, stream, dead, "read and write"))
+	case r.kept > 0:
+		return Done{}, fmt.Errorf("redrove %s, but the server keeps %s, beginning with %s: %s",
+			count, display.Number(int64(r.kept)), r.firstKept, a.whyNotRedriven(ctx, stream))
 	}
-	return done(moved, "Redrove %s.", count), nil
+	return done(r.moved, "Redrove %s.", count), nil
 }
 
-// redriveMatches redrives the matches of a filter one by one, because XQ.REDRIVE has no filter.
-func (a *Admin) redriveMatches(ctx context.Context, r client.Range, stream, group string, only *filter.Filter) (moved int, failed error) {
+// redrive counts the dead letters of one Redrive.
+type redrive struct {
+	*Admin
+	of          origin
+	moved, kept int
+	firstKept   string
+}
+
+// moveMatches redrives the matches of a filter one by one, because XQ.REDRIVE has no filter.
+func (r *redrive) moveMatches(ctx context.Context, ids client.Range, only *filter.Filter) (failed error) {
 	if only == nil {
-		return a.redriveRange(ctx, r, stream, group)
+		return r.move(ctx, ids)
 	}
-	err := a.eachDeadLetter(ctx, r, origin{r.Stream, stream, group}, only, func(d DeadLetter) bool {
+	err := r.eachDeadLetter(ctx, ids, r.of, only, func(d DeadLetter) bool {
 		id, _ := streams.ParseID([]byte(d.ID), 0)
-		var n int
-		n, failed = a.redriveRange(ctx, client.Range{Stream: r.Stream, From: id, To: id}, stream, group)
-		moved += n
+		failed = r.move(ctx, client.Range{Stream: ids.Stream, From: id, To: id})
 		return failed == nil
 	})
-	return moved, cmp.Or(err, failed)
+	return cmp.Or(err, failed)
 }
 
-func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group string) (moved int, _ error) {
-	for from := r.From.String(); from != ""; {
-		n, next, err := a.XQ(ctx).Redrive(r.Stream, stream, group, from, r.To.String(), 1000)
+func (r *redrive) move(ctx context.Context, ids client.Range) error {
+	for from := ids.From.String(); from != ""; {
+		n, next, err := r.XQ(ctx).Redrive(r.of.dlq, r.of.stream, r.of.group, from, ids.To.String(), 1000)
 		if err != nil {
-			return moved, err
+			return err
 		}
 		from = next
-		moved += int(n)
+		r.moved += int(n)
 	}
-	var kept error
-	err := a.eachDeadLetter(ctx, r, origin{r.Stream, stream, group}, nil, func(d DeadLetter) bool {
-		kept = fmt.Errorf("the server keeps others, such as %s: %s", d.ID, a.whyNotRedriven(ctx, stream))
-		return false
+	err := r.eachDeadLetter(ctx, ids, r.of, nil, func(d DeadLetter) bool {
+		r.kept++
+		r.firstKept = cmp.Or(r.firstKept, d.ID)
+		return true
 	})
 	if err != nil {
-		return moved, fmt.Errorf("check whether dead letters remain: %w", err)
+		return fmt.Errorf("check whether dead letters remain: %w", err)
 	}
-	return moved, kept
+	return nil
 }
 
 func (a *Admin) whyNotRedriven(ctx context.Context, stream string) string {

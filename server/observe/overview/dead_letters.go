@@ -21,7 +21,7 @@ func (r *Report) checkDeadLetters() {
 			r.add(Finding{
 				About: l.Stream.Short(), Database: l.Database, Stream: l.Stream,
 				Says: has + display.Count(int(l.Length), "dead letter", "dead letters") + ", the latest at " + display.Clock(last, r.At),
-				More: "Fix the cause, then redrive them.",
+				More: "Fix the cause, then redrive them. Delete those that are obsolete.",
 			})
 		}
 	}

@@ -206,7 +206,7 @@ func TestFindings(t *testing.T) {
 		{"queue-level-too-low", "This affects s / g. Run millrace cluster upgrade", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}} }, none},
 		{overview.Importing, "The import from old is in sync. You can cut over now.", func(r shop) { addImport(r, overview.Following, 0) }, func(r shop) { addImport(r, overview.Following, 0).Silent = true }},
 		{overview.Importing, "The import from old completed at 11:01.", func(r shop) { addImport(r, overview.Moved, 59) }, func(r shop) { addImport(r, overview.Moved, 59); r.At = noon.Add(time.Minute) }},
-		{overview.DeadLetters, "dead has 17 dead letters, the latest at 11:00. Fix the cause, then redrive them.", func(r shop) { deadLetters(r, time.Hour) }, func(r shop) { deadLetters(r, 25*time.Hour) }},
+		{overview.DeadLetters, "dead has 17 dead letters, the latest at 11:00. Fix the cause, then redrive them. Delete those that are obsolete.", func(r shop) { deadLetters(r, time.Hour) }, func(r shop) { deadLetters(r, 25*time.Hour) }},
 		{"backup-late", "No backup has completed for 13 hours (the interval is 6 hours).", func(r shop) { r.Nodes[0].Backups = backups(13 * time.Hour) }, func(r shop) { r.Nodes[0].Backups, r.Nodes[1].Backups = backups(13*time.Hour), backups(11*time.Hour) }},
 		{"archive-late", "The archive is 40 seconds behind: SlowDown.", func(r shop) { archive(r, "leads", 40, 50, 60).Trouble = "SlowDown" }, func(r shop) { archive(r, "leads", 40, 3, 60).Trouble = "SlowDown" }},
 		{"archive-late", "The archive cannot start: no bucket.", func(r shop) { a := archive(r, "leads", 1); a.File, a.Trouble = 0, "no bucket" }, func(r shop) { archive(r, "leads", 1).Trouble = "no bucket" }},

@@ -33,8 +33,8 @@ func upgradeGains(n *Node) string {
 		return "stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. " +
 			"The upgrade prevents a rollback, and cold entries have only one copy on disk: take a backup first."
 	case n.Level < feature.JobNames:
-		return "a delayed job can be found and cancelled by its name after it is due, queues work around damaged entries, and " +
-			"flushes are atomic across partitions. The upgrade prevents a rollback: take a backup first."
+		return "unique jobs and compaction are available, a delayed job can be found and cancelled by its name after it is due, " +
+			"queues work around damaged entries, and flushes are atomic across partitions. The upgrade prevents a rollback: take a backup first."
 	}
 	return ""
 }
