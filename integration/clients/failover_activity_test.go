@@ -85,6 +85,12 @@ func (a *activity) completed() []string {
 	return slices.Clone(a.keys)
 }
 
+func (a *activity) failed() []string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.failures)
+}
+
 // activeSince reports whether enough keys were completed after start to include each partition.
 func (a *activity) activeSince(start time.Time) bool {
 	const enough = 30

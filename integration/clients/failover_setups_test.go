@@ -77,16 +77,22 @@ type millraceHosts struct{ *node.Cluster }
 
 // startMillraceHosts starts a cluster with four partitions, whose database 1 is unsharded.
 func startMillraceHosts(t *testing.T) *failoverSetup {
-	c := node.PlanCluster(t, t.TempDir(), "--partitions", "4", "--sentinel-password", failoverPassword)
+	c := node.PlanCluster(t, t.TempDir(), "--partitions", "4")
+	s := formWithSentinels(t, c)
+	node.MustDo(t, c.Nodes[0].Client(), "MILLRACE", "DATABASE", 1, "UNSHARDED")
+	return s
+}
+
+// formWithSentinels starts a planned cluster, with a Sentinel on each node.
+func formWithSentinels(t *testing.T, c *node.Cluster) *failoverSetup {
 	s := &failoverSetup{failoverHosts: millraceHosts{c}, t: t, durable: true}
 	for _, m := range c.Nodes {
 		addr := ports.Reserve(t)
-		m.Args = append(m.Args, "--sentinel-addr", addr)
+		m.Args = append(m.Args, "--sentinel-addr", addr, "--sentinel-password", failoverPassword)
 		s.servers = append(s.servers, m.Addr)
 		s.sentinels = append(s.sentinels, addr)
 	}
 	c.Form()
-	node.MustDo(t, c.Nodes[0].Client(), "MILLRACE", "DATABASE", 1, "UNSHARDED")
 	return s
 }
 

@@ -17,8 +17,9 @@ import (
 
 // Cluster is a cluster of three nodes. Their data directories and addresses persist across process restarts.
 type Cluster struct {
-	T     *testing.T
-	Nodes [3]*Member
+	T        *testing.T
+	Nodes    [3]*Member
+	Password string // the nodes' requirepass, if they have one
 }
 
 // Member is a node of a Cluster.
@@ -155,7 +156,7 @@ func (tr *Cluster) Stop() {
 
 // Leaders returns the leader of each partition according to the asked node, with -1 for an unknown leader.
 func (tr *Cluster) Leaders(asked int) (leaders []int, err error) {
-	client := tr.Nodes[asked].Client()
+	client := tr.Nodes[asked].ClientAs("", tr.Password)
 	defer client.Close()
 	rows, err := client.Do(tr.T.Context(), "MILLRACE", "NODES").Slice()
 	for _, row := range rows {
@@ -209,7 +210,7 @@ func (tr *Cluster) Follower() int {
 func (tr *Cluster) AwaitStable() {
 	tr.T.Helper()
 	for i, m := range tr.Nodes {
-		client := m.Client()
+		client := m.ClientAs("", tr.Password)
 		waittest.NoError(tr.T, func() error {
 			if state := whyUnstable(tr.T, client); state != "" {
 				return fmt.Errorf("node %d sees no settled cluster: %s", i, state)

@@ -77,6 +77,12 @@ func StartCommand(t *testing.T, run *exec.Cmd) *bufio.Reader {
 // RunCode builds and starts a Go program, and returns its output.
 func RunCode(t *testing.T, code string) *bufio.Reader {
 	t.Helper()
+	return StartCommand(t, exec.Command(BuildCode(t, code)))
+}
+
+// BuildCode builds a Go program, and returns its path.
+func BuildCode(t *testing.T, code string) string {
+	t.Helper()
 	dir := t.TempDir()
 	source, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "program")
 	if err := os.WriteFile(source, []byte(code), 0o600); err != nil {
@@ -85,7 +91,7 @@ func RunCode(t *testing.T, code string) *bufio.Reader {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	return StartCommand(t, exec.Command(program))
+	return program
 }
 
 // PortOf returns the port of an address.
