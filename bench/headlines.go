@@ -30,14 +30,18 @@ func topics() []topic {
 		{"Streams", []headline{
 			{"XADD, no pipelining", "xadd/always/1", 0, redises},
 			{"XADD, pipeline of 16", "xadd/tls/16", 1, redises},
+			{"XADD, pipeline of 16; Redis without persistence", "xadd/tls/16", 1, []kind{redisInMemory}},
 			{"XADD, pipeline of 16, TLS", "xadd/tls/16", 0, redises},
 			{"XADD, pipeline of 128", "xadd/always/128", 0, redises},
 			{"XADD, pipeline of 16, fsync every second", "xadd/everysec/16", 0, redises},
 			{"XADD to 1,000 streams, pipeline of 16", "xadd/streams/16", 0, redises},
-			{"XADD, no pipelining; Redis without persistence", "xadd/unsynced-redis/1", 0, []kind{redisInMemory}},
-			{"XADD, pipeline of 16; Redis without persistence", "xadd/unsynced-redis/16", 0, []kind{redisInMemory}},
 			{"XREADGROUP and XACK, 8 consumers, COUNT 1", "group/count1", 0, redises},
 			{"XREADGROUP and XACK, 8 consumers, COUNT 100", "group/count100", 0, redises},
+		}},
+		{"Transactions", []headline{
+			{"MULTI, XADD, HSET, EXEC; pipeline of 100", "pipeline/node/multi", 0, redises},
+			{"XREADGROUP, MULTI, XACK, XADD, EXEC; pipeline of 100", "pipeline/node/step", 0, redises},
+			{"go-redis TxPipeline, 100 callers", "clients/go-redis/multi", 0, redises},
 		}},
 		{"Large entries", []headline{
 			{"XADD of 1 KiB, pipeline of 16", "xadd/always/16/1024B", 0, redises},
@@ -67,6 +71,7 @@ func topics() []topic {
 		{"A stream of 1 GiB", []headline{
 			{"peak memory, against Redis or Valkey", "cost/gib", 1, redises},
 			{"peak memory, against JetStream", "cost/gib", 1, []kind{jetstream}},
+			{"bytes written for each byte", "cost/gib", 2, []kind{redis, valkey, jetstream}},
 			{"peak disk use for each byte", "cost/gib", 3, []kind{redis, valkey, jetstream}},
 			{"restart after kill -9", "cost/gib", 4, []kind{redis, valkey, jetstream}},
 		}},

@@ -27,8 +27,9 @@ const method = `- **Equal durability.** Unless a row says otherwise, each server
   ` + "`appendfsync always`, JetStream with `sync_interval: always`" + `. All other settings are the defaults. Without fsync, the peers are faster than shown here.
 - **Clients** run on the same machine, with 50 connections unless a row names consumers. Entries have 100 bytes unless a row gives a size. Every
   reply is read, and the stored data is checked after each round.
-- **Compare within a row.** The disk's sync latency drifts during a run. Only the two rows for a pipeline of 16 with and without TLS share their rounds;
-  where their ranges overlap, the cost of TLS is below the noise.
+- **Compare within a row.** The disk's sync latency drifts during a run. Only the first three rows for a pipeline of 16 share their rounds;
+  where the ranges with and without TLS overlap, its cost is below the noise.
+- **Transactions** in a pipeline use one connection. A unit is the commands of the row, and XADD with HSET for TxPipeline.
 - **Latency** is measured from each entry's scheduled send time, so it has no coordinated omission.
 - **Memory** is the growth of the process, five seconds after the load, in one round. Under load, Millrace's uncollected garbage can double it or add 32 MB.
 - **The stream of 1 GiB** has random entries of 1 KiB, added at full speed. JetStream does not sync them.

@@ -27,8 +27,8 @@ func tlsCases() (all []*testCase) {
 	for _, depth := range []int{1, 16, 128} {
 		all = append(all, &testCase{
 			name: fmt.Sprintf("xadd/tls/%d", depth), title: fmt.Sprintf("XADD of 100 B with TLS, 50 connections, depth %d, fsync always", depth),
-			mode: always, tls: true, peers: []kind{redis},
-			metrics: []metric{{unit: "entries/s", goal: goals[depth]}, {name: "without TLS", unit: "entries/s"}},
+			mode: always, tls: true, peers: []kind{redis, redisInMemory},
+			metrics: []metric{{unit: "entries/s", goal: goals[depth], goals: map[kind]float64{redisInMemory: 0}}, {name: "without TLS", unit: "entries/s"}},
 			measure: func(j *job) ([]float64, error) {
 				_, port, _ := net.SplitHostPort(j.tls) // it comes from ports.Addr, so it is valid
 				options := [][]string{{"-p", port, "--tls", "--cacert", filepath.Join(j.bench.dir, tlsCert)}, nil}
@@ -62,7 +62,7 @@ func (b *bench) startTLS(k kind, c *testCase) (*server, error) {
 	}
 	cert, key := filepath.Join(b.dir, tlsCert), filepath.Join(b.dir, tlsKey)
 	args := []string{"--tls-addr", addr, "--tls-cert-file", cert, "--tls-key-file", key, "--tls-auth-clients", "no"}
-	if k == redis || k == valkey {
+	if k == redis || k == valkey || k == redisInMemory {
 		args[0], args[1] = "--tls-port", addr[strings.LastIndex(addr, ":")+1:]
 		args = append(args, "--tls-ca-cert-file", cert)
 	}
