@@ -26,6 +26,9 @@ func (n *JobNames) Clone() JobNames {
 	return JobNames{trees.CopyMap(n.byName), n.byID.clone(), n.next}
 }
 
+// Rewound returns the names, for reading, as if no search had begun.
+func (n *JobNames) Rewound() *JobNames { return &JobNames{byName: n.byName, byID: n.byID} }
+
 // Len returns the number of names.
 func (n *JobNames) Len() int { return n.byID.len() }
 

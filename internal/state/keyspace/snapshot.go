@@ -162,8 +162,12 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 		}
 	}
 	err = v.scheduled.ForEachBlock(func(block []byte) error { return s.gather(sectionScheduled, block) })
+	names := &v.names
+	if s.form == compactedChunks { // maintenance continues the search without changing the value
+		names = names.Rewound()
+	}
 	if err == nil {
-		err = v.names.ForEachBlock(func(block []byte) error { return s.gather(sectionNames, block) })
+		err = names.ForEachBlock(func(block []byte) error { return s.gather(sectionNames, block) })
 	}
 	if err == nil {
 		err = s.flush()

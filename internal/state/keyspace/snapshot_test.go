@@ -130,6 +130,18 @@ func goldenNames() *keyspace.State {
 	return st
 }
 
+func TestDigestIgnoresTheSearchForUnusedNames(t *testing.T) {
+	k := goldenNames().DB(0).GetForWrite(b("jobs"), 0)
+	var before, after bytes.Buffer
+	k.WriteLive(&before)
+	s, _ := k.StreamForWrite()
+	s.NamesForWrite().Prune(1, 1, func(string, streams.ID) bool { return false })
+	k.WriteLive(&after)
+	if !bytes.Equal(before.Bytes(), after.Bytes()) {
+		t.Error("the value's digest has changed, although no name was removed")
+	}
+}
+
 // mixedProducers records n iids of two producers.
 func mixedProducers(s *keyspace.StreamValue, n int) {
 	p := s.ProducersForWrite()
