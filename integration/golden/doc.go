@@ -23,6 +23,8 @@
 // present in a preserved log. The commands must leave no work for maintenance, which would change the digest. In the transcripts,
 // idle times and ages are written as <int>. If a reply has changed, the test records their values: replace those afterward.
 //
+// Since 0.7.0, the partitions' clocks are ahead at first, and each log has the step that corrects them.
+//
 // The same command writes a cluster's archive, with the expected replies, to testdata/archives. Every later version replays it,
 // because a restore or a standby applies hours of log written by another version.
 //

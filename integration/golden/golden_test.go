@@ -32,7 +32,10 @@ var kinds = []kind{
 	{name: "split", members: []string{"127.0.0.1:11804", "127.0.0.1:11805", "127.0.0.1:11806"}, split: true},
 }
 
-const secret = "open sesame"
+const (
+	secret     = "open sesame"
+	partitions = 3 // of a new data directory
+)
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // the heap is small, and CPU time is scarce

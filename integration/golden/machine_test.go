@@ -57,7 +57,7 @@ func (m *machine) start(t *testing.T) (nodes []*running) {
 func (m *machine) launch(t *testing.T, i int) *running {
 	c := config.Default()
 	c.Dir, c.Addr, c.EnableDebugCommand, c.LogSegmentBytes = filepath.Join(m.dir, m.kind.nodes()[i]), "127.0.0.1:0", config.DebugYes, 1<<20
-	c.HTTPAddr = ""
+	c.HTTPAddr, c.Partitions = "", partitions
 	if m.kind.clustered() {
 		c.ClusterAddr, c.ClusterSecret = m.kind.members[i], secret
 		c.ElectionTimeout = 3 * time.Second // parallel tests replay logs in this process, and delay heartbeats beyond the default

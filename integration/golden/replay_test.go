@@ -61,7 +61,9 @@ func TestWriteArchive(t *testing.T) {
 	}
 	rewrite(true)
 	defer rewrite(false)
-	addr := serve(t, t.TempDir(), cluster, "--backup-to", location, "--backup-log", "yes")[0].Addr
+	dir := t.TempDir()
+	startAhead(t, dir, cluster)
+	addr := serve(t, dir, cluster, "--backup-to", location, "--backup-log", "yes")[0].Addr
 	c := redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1, ReadTimeout: patience})
 	defer c.Close()
 	waittest.NoError(t, func() error {
@@ -69,6 +71,7 @@ func TestWriteArchive(t *testing.T) {
 		return err
 	})
 	fill(t, c, cluster, readSent(t, newest))
+	stepClocks(t, c)
 	awaitMaintenance(t, c)
 	ask(t, filepath.Join(to, "answers.txt"), addr)
 	send(t, c, 0, []string{"MILLRACE DEMOTE"}) // flushes everything to the archive

@@ -43,12 +43,14 @@ func releaseGiven(t *testing.T) string {
 
 func write(t *testing.T, release string, k kind) {
 	dir := t.TempDir()
+	startAhead(t, dir, k)
 	nodes := serve(t, dir, k)
 	sent := readSent(t, release)
 	c := redis.NewClient(&redis.Options{Addr: nodes[0].Addr, MaxRetries: -1, ReadTimeout: patience})
 	defer c.Close()
 	complete(t, c, sent)
 	fill(t, c, k, sent)
+	stepClocks(t, c)
 	awaitMaintenance(t, c)
 	ask(t, filepath.Join(release, k.name+".txt"), nodes[0].Addr)
 	if k.clustered() { // in a cluster, a backup also adds a log entry
@@ -60,6 +62,29 @@ func write(t *testing.T, release string, k kind) {
 	resume(t, release, serve(t, dir, k)[0].Addr)
 }
 
+// startAhead creates the first node's data directory with clocks that are ahead, which a binary can
+// do only on a machine with a wrong time. The current code must therefore be that of the release.
+func startAhead(t *testing.T, dir string, k kind) {
+	t.Helper()
+	m := newMachine(k, dir, time.Now())
+	m.ahead = 3 * time.Hour // so the recurring jobs that the step moves back are not due when a machine starts
+	first := m.launch(t, 0)
+	first.AwaitReady(t)
+	c := redis.NewClient(&redis.Options{Addr: first.Addr, ReadTimeout: patience})
+	defer c.Close()
+	send(t, c, 0, []string{"FLUSHALL"}) // logs the time in each partition
+	m.stop(t, []*running{first})
+}
+
+// stepClocks corrects the clocks of startAhead, so that each partition's log has a clock step.
+func stepClocks(t *testing.T, c *redis.Client) {
+	t.Helper()
+	steps, err := c.Do(t.Context(), "MILLRACE", "SYNCCLOCK").Slice()
+	if err != nil || len(steps) < 2*partitions {
+		t.Fatalf("the clock steps are %v, %v; want one for each partition", steps, err)
+	}
+}
+
 // serve starts the release's binary on the data directories in dir, creating them if necessary.
 func serve(t *testing.T, dir string, k kind, more ...string) []*node.Process {
 	t.Helper()
@@ -69,7 +94,7 @@ func serve(t *testing.T, dir string, k kind, more ...string) []*node.Process {
 func serveProgram(t *testing.T, binary, dir string, k kind, more ...string) (nodes []*node.Process) {
 	t.Helper()
 	for i, name := range k.nodes() {
-		args := []string{"--partitions", "3", "--enable-debug-command", "yes"}
+		args := []string{"--partitions", fmt.Sprint(partitions), "--enable-debug-command", "yes"}
 		if k.clustered() {
 			args = append(args, "--cluster-addr", k.members[i], "--cluster-secret", secret)
 		}
