@@ -361,6 +361,20 @@ func (m *queueMachine) maintainWithPreloads(t *testing.T) (steps int) {
 	return steps
 }
 
+func TestRestartKeepsTheDigestOfAKeyedStream(t *testing.T) {
+	m := coldFeed(t)
+	m.maintainWithPreloads(t)
+	before := m.digest(t)
+	m.now += 60_000
+	m.restore(t)
+	if m.maintainWithPreloads(t) == 0 {
+		t.Fatal("a restored stream needs no maintenance")
+	}
+	if after := m.digest(t); after != before {
+		t.Errorf("the digest has changed from %s to %s", before, after)
+	}
+}
+
 func TestIndexAndCompactionNeverWaitForTheDisk(t *testing.T) {
 	if steps := stepsForColdFeed(t, 0); steps < 15 {
 		t.Errorf("3 MB were indexed and compacted in only %d log entries", steps)

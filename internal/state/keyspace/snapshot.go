@@ -186,7 +186,10 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 }
 
 func (s *snapshotter) index(x *keyed.Index) error {
-	s.body = x.AppendHeader(s.body[:0])
+	s.body = s.body[:0]
+	if s.form != compactedChunks { // the header has the progress of maintenance, which is not part of the value
+		s.body = x.AppendHeader(s.body)
+	}
 	if err := s.section(sectionIndex, s.body); err != nil {
 		return err
 	}
