@@ -73,8 +73,9 @@ func TestDirectoryAndVersions(t *testing.T) {
 		{table: older, use: func(c *servertest.Client) { want(c, "SET k a", "OK") }},
 		{table: newer, use: func(c *servertest.Client) {
 			want(c, "XLEN s", int64(0)) // new, too, but it only reads
-			if reply := fmt.Sprint(c.Do(t, "XTRIM s NONSENSE 1")); !strings.Contains(reply, "syntax error") { // a new write, but invalid
-				t.Errorf("XTRIM returns %s, want a syntax error", reply)
+			invalid := fmt.Sprint(c.Do(t, "XTRIM s NONSENSE 1"))
+			if !strings.Contains(invalid, "syntax error") {
+				t.Errorf("XTRIM returns %s, want a syntax error", invalid)
 			}
 			want(c, "SET k b", "OK")
 			want(c, "SAVE", "OK")
