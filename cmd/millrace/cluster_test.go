@@ -145,6 +145,8 @@ func TestClusterCommands(t *testing.T) {
 		{name: "transfer", args: "transfer; status", stdout: strings.NewReplacer("yes 0 0,0", "yes - 0,0", "yes 1 0,0", "yes - 0,0", "yes - 3,0", "yes 0,1 3,0").Replace(narrow(threeNodes + rises))},
 		{name: "transfer of one", args: "transfer 0 b000000000000002", stdout: "leadership was transferred\n"},
 		{name: "transfer of one that is not there", args: "transfer 7", code: 1, stderr: ": no partition '7': valid numbers are 0 to 1\n"},
+		{name: "place", args: "place 0 a000000000000001 b000000000000002", stdout: "placement scheduled" + seeStatus + "\n"},
+		{name: "place a single replica", args: "place 0 a000000000000001", stdout: "placement scheduled" + seeStatus + "\n", stderr: "will have a single replica"},
 		{name: "snapshot", args: "snapshot", stdout: "snapshot was taken\n"},
 		{name: "snapshot fails", args: "snapshot 1", code: 1, stderr: ": a snapshot is already in progress\n"},
 		{name: "upgrade", args: "upgrade", stdout: "the feature level is now the highest that all nodes support\n"},

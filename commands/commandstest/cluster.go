@@ -180,5 +180,5 @@ func (c *Cluster) Merge(_ int, done func(error)) { done(errFixed) }
 // Cancel implements commands.Cluster.
 func (c *Cluster) Cancel(done func(error)) { done(errFixed) }
 
-// Place implements commands.Cluster.
-func (c *Cluster) Place(_ int, _ []commands.NodeID, done func(error)) { done(errFixed) }
+// Place implements commands.Cluster. It accepts any placement, but moves no replica.
+func (c *Cluster) Place(_ int, _ []commands.NodeID, done func(error)) { done(nil) }

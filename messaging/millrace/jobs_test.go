@@ -161,6 +161,18 @@ func TestManyWaitsShareASmallPoolThroughARestart(t *testing.T) {
 	j.wantResult(name, "late")
 }
 
+func TestNameWithANumberBeyond64BitsIsNoEntryID(t *testing.T) {
+	t.Parallel()
+	j := newJobs(t, mustOpen(t, millracetest.Run(t).URL()), "jobs")
+	j.subscribe()
+	const name = "99999999999999999999-1"
+	producer := messaging.Producer{Broker: j.Broker}
+	must.OK(t, producer.Schedule(t.Context(), name, messaging.Timing{At: time.Now().Add(time.Hour)}, messaging.Message{Topic: "jobs"}))
+	if aborted, err := j.broker.AbortJob(t.Context(), "jobs", "g", name); !aborted || err != nil {
+		t.Errorf("got %v, %v", aborted, err)
+	}
+}
+
 func TestRestrictedUserWaitsForAJobOfATopic(t *testing.T) {
 	t.Parallel()
 	b := openAs(t, millracetest.Run(t).URL(), "~jobs ~{jobs}.dead +@stream +@connection")
