@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -36,6 +37,7 @@ func TestSortingAColdBacklogReadsItOnce(t *testing.T) {
 
 func TestColdNodeAnswersAtLargeSizes(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "takes minutes and 8 GB of memory")
+	defer debug.SetGCPercent(debug.SetGCPercent(25)) // suite.Tune would let the heap grow to five times the data
 	t.Run("70 MB", func(t *testing.T) { compareColdTwins(t, 70_000, coldCases(t)) })
 	t.Run("550 MB", func(t *testing.T) {
 		compareColdTwins(t, 550_000, []string{
