@@ -217,7 +217,10 @@ func TestAPIAcceptsTheNameOfADelayedJob(t *testing.T) {
 	addJobs(t, c, 0)
 	node.MustDo(t, c, "XQ.ALTER", "s", "GROUP", "g", "UNSET", "HISTORY")
 	node.MustDo(t, c, "ACL", "SETUSER", "browser", "on", "%R~s", "+@read")
-	scope := readtoken.Scope{Jobs: []readtoken.Job{{Stream: "s", Group: "g", ID: "later"}, {Stream: "s", Group: "g", ID: "2030-12"}}}
+	const beyond64Bits = "99999999999999999999-1"
+	scope := readtoken.Scope{Jobs: []readtoken.Job{
+		{Stream: "s", Group: "g", ID: "later"}, {Stream: "s", Group: "g", ID: "2030-12"}, {Stream: "s", Group: "g", ID: beyond64Bits},
+	}}
 	token := must.Get(readtoken.Sign(tokenKey, scope, time.Now().Add(time.Hour)))(t)
 	for _, name := range []string{"later", "2030-12"} {
 		node.MustDo(t, c, "XQ.SCHEDULE", "s", name, "IN", 3_600_000, "*", "f", "v")
@@ -228,6 +231,8 @@ func TestAPIAcceptsTheNameOfADelayedJob(t *testing.T) {
 	request(t, "GET", url+"groups/g/job-counts", "").want(t, 200, `"scheduled": 2`)
 	request(t, "GET", url+"groups/g/jobs/2030-12?token="+token, "").want(t, 200, `"unknown"`) // the token names an entry
 	request(t, "POST", url+"jobs/2030-12/cancel", "").want(t, 200, `"cancelled": true`)
+	node.MustDo(t, c, "XQ.SCHEDULE", "s", beyond64Bits, "IN", 3_600_000, "*", "f", "v")
+	request(t, "GET", url+"groups/g/jobs/"+beyond64Bits+"?token="+token, "").want(t, 200, `"scheduled"`)
 
 	follow := must.Get(api.NewJobsClient(grpcTo(t, p.Console())).Follow(withToken(t, token), &api.JobRequest{Stream: "s", Group: "g", Id: "later"}))(t)
 	for _, want := range []string{"scheduled", "waiting"} {

@@ -1,7 +1,8 @@
 package xqreply
 
 import (
-	"regexp"
+	"strconv"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -92,7 +93,10 @@ func optional[T any](field any) *T {
 	return nil
 }
 
-var fullID = regexp.MustCompile(`^\d+-\d+$`)
-
 // IsFullID reports whether a text has the form in which replies give the ID of an entry. It can still be a name, such as "2030-12".
-func IsFullID(text string) bool { return fullID.MatchString(text) }
+func IsFullID(text string) bool {
+	ms, sequence, _ := strings.Cut(text, "-")
+	_, badTime := strconv.ParseUint(ms, 10, 64)
+	_, badSequence := strconv.ParseUint(sequence, 10, 64)
+	return badTime == nil && badSequence == nil
+}

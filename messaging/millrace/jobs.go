@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -40,14 +38,6 @@ func awaitsWorker(err error) bool {
 	return errcode.Is(err, errcode.NoGroup, errcode.NotAQueue) || errors.Is(err, errEarly)
 }
 
-// isEntryID reports whether id can be an entry ID. It can still be a name, such as "2030-12".
-func isEntryID(id string) bool {
-	ms, sequence, _ := strings.Cut(id, "-")
-	_, badTime := strconv.ParseUint(ms, 10, 64)
-	_, badSequence := strconv.ParseUint(sequence, 10, 64)
-	return badTime == nil && badSequence == nil
-}
-
 // AddJob implements messaging.JobBroker. The ID of a job is that of its entry.
 func (b *Broker) AddJob(ctx context.Context, m messaging.Message) (id string, err error) {
 	ids := make([]string, 1)
@@ -69,7 +59,7 @@ var errEarly = fmt.Errorf("%w yet", messaging.ErrNoQueue)
 
 // findJob looks up a job by its entry ID, with the given options, or else by its name.
 func (b *Broker) findJob(ctx context.Context, topic, group, id string, options ...any) (messaging.Job, error) {
-	if isEntryID(id) {
+	if xqreply.IsFullID(id) {
 		job, err := b.askJob(ctx, []any{"XQ.JOB", topic, group, id}, options)
 		if job.State != messaging.JobUnknown {
 			return job, err
@@ -130,7 +120,7 @@ func optionalTime(ms int64) time.Time {
 
 // AbortJob implements messaging.JobBroker.
 func (b *Broker) AbortJob(ctx context.Context, topic, group, id string) (aborted bool, err error) {
-	if isEntryID(id) {
+	if xqreply.IsFullID(id) {
 		aborted, err = b.abortEntry(ctx, topic, id)
 	}
 	if err == nil && !aborted {
