@@ -132,6 +132,9 @@ func sameKey(t *testing.T, old, node goredis.Client, name string) {
 	facts := factsOf(t, node, name)
 	for fact, want := range factsOf(t, old, name) { // an older Redis reports fewer properties
 		got, common := facts[fact], 0
+		if strings.HasSuffix(fact, " entries-read") && isCapped(want, got, facts["entries-added"]) {
+			continue
+		}
 		for common < min(len(got), len(want)) && got[common] == want[common] {
 			common++
 		}
@@ -139,6 +142,14 @@ func sameKey(t *testing.T, old, node goredis.Client, name string) {
 			t.Errorf("%q of database %d, %s, from byte %d: the Redis has %.200q, the node %.200q", name, goredis.Full(old).Options().DB, fact, from, want[from:], got[from:])
 		}
 	}
+}
+
+// isCapped reports whether the node has capped a group's entries-read at the stream's entries-added, as the manual states. A Redis
+// can count more, for example after XSETID has lowered entries-added.
+func isCapped(inRedis, inNode, added string) bool {
+	read, badRead := strconv.ParseUint(inRedis, 10, 64)
+	limit, badLimit := strconv.ParseUint(added, 10, 64)
+	return badRead == nil && badLimit == nil && read > limit && inNode == added
 }
 
 // factsOf returns the properties that a server reports for a key, by name.
