@@ -17,13 +17,13 @@
 // These files are never rewritten. Each release adds its own directory. Copy the previous version's text files, add the new commands
 // to commands.txt and queries for them to the transcripts, and then run this with the release's binary:
 //
-//	go test ./integration/golden -run TestWrite -args -version 0.7.0 -program PATH
+//	go test ./integration/golden -run TestWrite -args -version 0.8.0 -program PATH
 //
 // This fails if commands.txt lacks a command or option that the log can contain. Everything that a release can log is therefore
 // present in a preserved log. The commands must leave no work for maintenance, which would change the digest. In the transcripts,
 // idle times and ages are written as <int>. If a reply has changed, the test records their values: replace those afterward.
 //
-// Since 0.7.0, the partitions' clocks are ahead at first, and each log has the step that corrects them.
+// Since 0.8.0, the partitions' clocks are ahead at first, and each log has the step that corrects them.
 //
 // The same command writes a cluster's archive, with the expected replies, to testdata/archives. Every later version replays it,
 // because a restore or a standby applies hours of log written by another version.

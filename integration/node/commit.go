@@ -13,7 +13,7 @@ import (
 )
 
 // LastRelease is the commit of the newest released version.
-const LastRelease = "d6dcd253"
+const LastRelease = "652857b2"
 
 var commitID = regexp.MustCompile(`^[0-9a-f]{7,}$`)
 
