@@ -56,17 +56,6 @@ type Broker struct {
 	transactionsChecked time.Time // when the user was last found to be allowed MULTI and EXEC
 }
 
-// Open returns a Broker for the server at url, such as "redis://127.0.0.1:6379". It connects lazily.
-func Open(url string) (*Broker, error) {
-	o, err := redis.ParseURL(url)
-	if err != nil {
-		return nil, err
-	}
-	o.MaxRetries = -1 // package messaging retries, with the same IDs
-	o.ContextTimeoutEnabled = true
-	return New(redis.NewClient(o)), nil
-}
-
 // New returns a Broker that uses an existing client, which Close closes. The client's own retries should be disabled.
 func New(c redis.UniversalClient) *Broker {
 	b := &Broker{client: c, waits: newWaitSlots(c), configured: map[string]layout{}}
