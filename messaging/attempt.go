@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -23,9 +24,10 @@ type attempt struct {
 	flight  *flight
 	message Message
 
-	mu     sync.Mutex // covers the fields below
-	ended  bool       // the session has been sent the outcome
-	result []byte
+	mu        sync.Mutex // covers the fields below
+	ended     bool       // the session has been sent the outcome
+	result    []byte
+	resultErr error // why the result could not be encoded
 }
 
 type attemptKey struct{}
@@ -53,11 +55,19 @@ func JobID(ctx context.Context) string {
 // SetResult sets the result that Queue.Result returns if the handler of this context succeeds. It
 // needs Consumer.History. A result that cannot be stored, such as one above 64 KiB, is logged and
 // dropped; the message is still acknowledged. Outside a handler, SetResult does nothing.
-func SetResult(ctx context.Context, result []byte) {
+func SetResult(ctx context.Context, result []byte) { setResult(ctx, append([]byte{}, result...), nil) }
+
+// SetResultJSON is like SetResult, with v encoded as JSON. A value that cannot be encoded is dropped too.
+func SetResultJSON(ctx context.Context, v any) {
+	result, err := json.Marshal(v)
+	setResult(ctx, result, err)
+}
+
+func setResult(ctx context.Context, result []byte, err error) {
 	if a, is := ctx.Value(attemptKey{}).(*attempt); is {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.result = append([]byte{}, result...)
+		a.result, a.resultErr = result, err
 	}
 }
 
@@ -109,8 +119,8 @@ func (a *attempt) handle() (err error) {
 			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
 		}
 	}()
-	if a.session.Timeout > 0 {
-		return a.handleWithin(a.session.Timeout)
+	if timeout := a.flight.policy.Timeout; timeout > 0 {
+		return a.handleWithin(timeout)
 	}
 	return a.session.Handler(a, a.message)
 }
@@ -136,7 +146,7 @@ func (a *attempt) end(r result) {
 	switch {
 	case !a.ended:
 		a.ended = true
-		r.flight, r.value = a.flight, a.result
+		r.flight, r.value, r.valueErr = a.flight, a.result, a.resultErr
 		a.session.results <- r
 	case !r.stuck:
 		a.session.results <- result{}
@@ -160,7 +170,7 @@ func (s *session) collect(r result) {
 		s.stuck = stuckHandlers{s.stuck.count + 1, time.Now()}
 		s.Logger.Warn("handler ignores its timeout, and keeps its slot", "topic", f.Topic, "id", f.ID)
 	case r.err == nil:
-		f.Result = r.value
+		f.Result, f.ResultErr = r.value, r.valueErr
 	}
 	s.finish(f, r.err)
 }

@@ -32,6 +32,11 @@ type Subscription struct {
 	History, ConsumerIdle time.Duration
 	HistoryBytes          int64
 	Logger                *slog.Logger // for failures that a Source does not return; may be nil
+
+	// AttemptsOf, if not nil, returns the limit that the consumer applies to a message in place of Attempts.
+	AttemptsOf func(m Message) int
+	// Defaults is applied only by a GroupSource. If it is not nil, a Lease of 0 keeps the group's.
+	Defaults *GroupDefaults
 }
 
 // Delivery is a message that a group member holds until it acknowledges, dead-letters (Bury) or releases it.
@@ -48,6 +53,10 @@ type Delivery struct {
 	Suspect   bool   // set by Receive: this is the last attempt, and the previous one may have crashed
 	Cancelled bool   // set by Renew for a lost message: it was aborted, and must still be acknowledged
 	Result    []byte // for Ack to store, unless it is nil
+	ResultErr error  // if not nil, Ack records that the result was dropped
+	// Postponable is set by the Receive of a RetrySource if a retry in the system would have the same
+	// order and limits as one in the consumer.
+	Postponable bool
 }
 
 // Source receives and acknowledges messages as one member of a consumer group. Receive runs concurrently with the other methods, which

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"time"
 )
 
 // Consumer processes messages. Only Broker, Topics and Handler are required.
 //
-// While handlers are slow, or messages wait for a retry, a Consumer holds no more than Prefetch messages; other members of the group
+// While handlers are slow, or retries wait in the process, a Consumer holds no more than Prefetch messages; other members of the group
 // receive the rest. The messages of a crashed member are redelivered to the others after Lease.
 type Consumer struct {
 	Broker      Broker
@@ -42,13 +41,18 @@ type Consumer struct {
 	// ConsumerIdle is the time, of at least a minute, after which Millrace forgets a member that was
 	// killed. 0 keeps the group's setting, and means an hour for a new group. Negative means never.
 	ConsumerIdle time.Duration
-}
 
-// Retry specifies how often a message is attempted, and the backoff between attempts. The zero value is 10 attempts, with a backoff
-// that doubles from 1 s to 1 min, about 4 minutes in total.
-type Retry struct {
-	Attempts int // negative for unlimited
-	Min, Max time.Duration
+	// Policy, if set, overrides Retry and Timeout for each message, for example by its type. Millrace
+	// dead-letters a message after Retry.Attempts in any case, so set that to the largest number.
+	// Policy must be fast, and safe for concurrent use.
+	Policy func(m Message) Policy
+	// OnRetry, if set, is called for each failed attempt after which the message will be retried. The
+	// consumer waits for it.
+	OnRetry func(m Message, err error)
+	// Defaults, if not nil, keeps the consumer from replacing the settings of its group. It then changes
+	// only those that its fields name, and the order by key. It raises the group's limit of attempts to
+	// Retry.Attempts, but never lowers it.
+	Defaults *GroupDefaults
 }
 
 const (
@@ -65,7 +69,11 @@ func (c *Consumer) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	source, err := w.subscribe(ctx)
+	subscription := w.subscription()
+	if c.Defaults != nil {
+		subscription.Lease = c.Lease
+	}
+	source, err := w.subscribe(ctx, subscription)
 	if source == nil {
 		return err
 	}
@@ -73,6 +81,9 @@ func (c *Consumer) Run(ctx context.Context) error {
 	s.filter, err = w.Rules.localFilter(source)
 	if s.jobs == nil && (w.History != 0 || w.HistoryBytes != 0) {
 		err = fmt.Errorf("%w: History needs Millrace 0.6, and a Group", errors.ErrUnsupported)
+	}
+	if _, follows := source.(GroupSource); w.Defaults != nil && !follows {
+		err = fmt.Errorf("%w: Defaults need Millrace 0.6, and a Group", errors.ErrUnsupported)
 	}
 	if err != nil {
 		return errors.Join(err, source.Close())
@@ -94,9 +105,7 @@ func (c *Consumer) withDefaults() (*Consumer, error) {
 	}
 	w.Concurrency = cmp.Or(w.Concurrency, defaultConcurrency)
 	w.Prefetch = max(cmp.Or(w.Prefetch, 4*w.Concurrency), w.Concurrency)
-	w.Retry.Attempts = cmp.Or(w.Retry.Attempts, defaultAttempts)
-	w.Retry.Min = cmp.Or(w.Retry.Min, time.Second)
-	w.Retry.Max = max(cmp.Or(w.Retry.Max, time.Minute), w.Retry.Min)
+	w.Retry = w.Retry.or(Retry{Attempts: defaultAttempts, Min: time.Second, Max: time.Minute})
 	w.Lease, w.Drain = cmp.Or(w.Lease, defaultLease), cmp.Or(w.Drain, defaultDrain)
 	if w.Classify == nil {
 		w.Classify = Classify
@@ -107,14 +116,23 @@ func (c *Consumer) withDefaults() (*Consumer, error) {
 	return &w, nil
 }
 
+func (c *Consumer) subscription() Subscription {
+	s := Subscription{
+		Topics: c.Topics, Group: c.Group, DeadLetter: c.DeadLetter, FromNow: c.FromNow,
+		Lease: c.Lease, Attempts: c.Retry.Attempts, Prefetch: c.Prefetch, Rules: c.Rules, Defaults: c.Defaults,
+		History: c.History, HistoryBytes: c.HistoryBytes, ConsumerIdle: c.ConsumerIdle, Logger: c.Logger,
+	}
+	if c.Policy != nil {
+		s.AttemptsOf = func(m Message) int { return c.policyOf(&m).Retry.Attempts }
+	}
+	return s
+}
+
 // subscribe retries until it succeeds or fails permanently. If ctx is done first, it returns neither a source nor an error.
-func (c *Consumer) subscribe(ctx context.Context) (Source, error) {
+func (c *Consumer) subscribe(ctx context.Context, s Subscription) (Source, error) {
 	var lost outage
 	for try := 1; ; try++ {
-		source, err := c.Broker.Subscribe(ctx, Subscription{
-			Topics: c.Topics, Group: c.Group, DeadLetter: c.DeadLetter, FromNow: c.FromNow, Lease: c.Lease, Attempts: c.Retry.Attempts, Prefetch: c.Prefetch,
-			Rules: c.Rules, History: c.History, HistoryBytes: c.HistoryBytes, ConsumerIdle: c.ConsumerIdle, Logger: c.Logger,
-		})
+		source, err := c.Broker.Subscribe(ctx, s)
 		if err == nil {
 			lost.ended(c.Logger, receiving)
 			return source, nil
@@ -133,14 +151,3 @@ func (c *Consumer) subscribe(ctx context.Context) (Source, error) {
 
 // reconnectDelay returns the backoff before the next attempt to reach the broker.
 func reconnectDelay(try int) time.Duration { return Retry{Min: firstPause, Max: maxPause}.backoff(try) }
-
-// backoff returns the delay after a message's n-th consecutive failure. It has up to 25% jitter, so that messages that failed together
-// are not retried together.
-func (r Retry) backoff(n int) time.Duration {
-	d := r.Min
-	for ; n > 1 && d < r.Max; n-- {
-		d *= 2
-	}
-	d = min(d, r.Max)
-	return d - time.Duration(rand.Int64N(int64(d)/4+1))
-}

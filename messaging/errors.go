@@ -96,7 +96,7 @@ func withClass(err error, class Class) error {
 // Classify returns the class set by the outermost Permanent or Unavailable in err's chain. Without either, a refused or lost
 // connection is Blameless (retried without counting the attempt), and any other error is Failed (retried, and counted).
 func Classify(err error) Class {
-	if c := new(classifiedError); errors.As(err, &c) {
+	if c, is := errors.AsType[*classifiedError](err); is {
 		return c.class
 	}
 	if op := new(net.OpError); errors.As(err, &op) && !op.Timeout() {
@@ -106,6 +106,15 @@ func Classify(err error) Class {
 		if errors.Is(err, lost) {
 			return Blameless
 		}
+	}
+	return Failed
+}
+
+// ClassifyMarked is like Classify, but treats a refused or lost connection as Failed. As
+// Consumer.Classify, it keeps one unreachable service from pausing the messages for all others.
+func ClassifyMarked(err error) Class {
+	if c, is := errors.AsType[*classifiedError](err); is {
+		return c.class
 	}
 	return Failed
 }

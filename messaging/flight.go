@@ -9,16 +9,20 @@ import (
 // flight is an in-flight message: one that this consumer has received and not yet acknowledged or released.
 type flight struct {
 	*Delivery
+	policy    Policy
+	received  int   // the Attempt with which it was delivered
 	lane      *lane // the queue of messages with the same key; nil if the message has no key
 	running   bool  // its handler is running
-	finished  bool  // its handler has succeeded, or it will become a dead letter
-	succeeded bool  // counted in session.succeeded
+	finished  bool  // it is settled, or will become a dead letter
+	settled   bool  // counted in session.settled
 	lost      bool  // this consumer no longer holds the message
 	cancelled bool  // it is lost because the job was aborted
 	failures  int   // consecutive failures, including those that do not count as attempts
-	at        time.Time
 	cancel    context.CancelCauseFunc
-	cause     error // why the message becomes a dead letter
+	cause     error // of the last failure
+
+	at          time.Time // when a retry in the session is due
+	postponedTo time.Time // when a retry in the system is due; zero unless the message is being postponed
 }
 
 // laneID identifies a lane, the queue of messages with the same topic and key.
@@ -37,7 +41,7 @@ func (s *session) enqueue(ds []*Delivery, now time.Time) {
 			s.renewals.add(f, now)
 			continue
 		}
-		f := &flight{Delivery: d}
+		f := &flight{Delivery: d, received: d.Attempt}
 		if s.stopping {
 			s.outcomes.releases = append(s.outcomes.releases, f)
 			continue
@@ -46,6 +50,7 @@ func (s *session) enqueue(ds []*Delivery, now time.Time) {
 			s.outcomes.acks = append(s.outcomes.acks, f)
 			continue
 		}
+		f.policy = s.policyOf(&d.Message)
 		s.held[d.Receipt] = f
 		s.renewals.add(f, now)
 		if d.Key == "" {
@@ -68,7 +73,7 @@ func (s *session) enqueue(ds []*Delivery, now time.Time) {
 // start runs the handler of a message. It dead-letters the message instead if it was delivered too often without a result, which
 // suggests that it crashes its handlers.
 func (s *session) start(f *flight) {
-	if s.Retry.Attempts > 0 && f.Attempt > s.Retry.Attempts {
+	if limit := f.policy.Retry.Attempts; limit > 0 && f.Attempt > limit {
 		f.Attempt-- // this delivery is not an attempt
 		s.bury(f, ErrDeliveries)
 		return
@@ -83,11 +88,7 @@ func (s *session) finish(f *flight, err error) {
 	s.running--
 	f.running = false
 	if err == nil {
-		f.finished = true
-		if !f.lost {
-			f.succeeded = true
-			s.succeeded++
-		}
+		s.settle(f)
 		s.outcomes.acks = append(s.outcomes.acks, f)
 		s.leaveLane(f)
 		return
@@ -97,6 +98,8 @@ func (s *session) finish(f *flight, err error) {
 		class = Blameless
 	}
 	err = describe(err)
+	limit := f.policy.Retry.Attempts
+	wasLast := limit > 0 && f.Attempt >= limit
 	switch {
 	case f.cancelled:
 		s.outcomes.acks = append(s.outcomes.acks, f)
@@ -104,25 +107,26 @@ func (s *session) finish(f *flight, err error) {
 	case f.lost:
 		s.drop(f)
 		s.leaveLane(f)
-	case class == Hopeless, class == Failed && s.Retry.Attempts > 0 && f.Attempt >= s.Retry.Attempts:
+	case class == Hopeless, class == Failed && wasLast:
 		s.bury(f, withClass(err, class))
 	default:
-		if class == Failed {
-			f.Attempt++
-		}
-		f.failures++
-		if s.jobs != nil {
-			s.reports.fail(f, err)
-		}
-		s.Logger.Debug("handler failed", "topic", f.Topic, "id", f.ID, "attempt", f.Attempt, "err", err)
-		if s.stopping {
-			s.drop(f)
-			s.leaveLane(f)
-			s.outcomes.releases = append(s.outcomes.releases, f)
-			return
-		}
-		s.retries.add(f, time.Now().Add(s.Retry.backoff(f.failures)))
+		s.retry(f, class, err)
 	}
+}
+
+// settle marks a message that needs no further handler, so that another can be fetched in its place.
+func (s *session) settle(f *flight) {
+	f.finished = true
+	if !f.lost {
+		f.settled = true
+		s.settled++
+	}
+}
+
+// unsettle undoes settle for a message that is still held.
+func (s *session) unsettle(f *flight) {
+	f.finished, f.settled = false, false
+	s.settled--
 }
 
 // bury queues a message to become a dead letter. The next message with the same key runs only after that has succeeded. The class of
@@ -139,9 +143,9 @@ func (s *session) drop(f *flight) {
 	if s.held[f.Receipt] == f { // otherwise the message was redelivered, and the entry belongs to the new delivery
 		delete(s.held, f.Receipt)
 	}
-	if f.succeeded {
-		f.succeeded = false
-		s.succeeded--
+	if f.settled {
+		f.settled = false
+		s.settled--
 	}
 	f.lost = true
 }

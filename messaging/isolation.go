@@ -83,6 +83,7 @@ func (s *session) leaveGate() {
 
 // admit enqueues the messages of a read. If there are suspects, it keeps at most one of them.
 func (s *session) admit(ds []*Delivery, now time.Time) {
+	s.forgetRedelivered(ds)
 	i := &s.isolation
 	isNew := func(d *Delivery) bool { return s.held[d.Receipt] == nil }
 	at := slices.IndexFunc(ds, func(d *Delivery) bool { return i.suspects(d) && isNew(d) })

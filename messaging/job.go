@@ -23,7 +23,7 @@ type JobBroker interface {
 var ErrNoQueue = errors.New("no consumer has set up the group")
 
 // JobState is the state of a job in the server. A message that a Consumer has prefetched, or will
-// retry, is JobRunning.
+// retry in its own process, is JobRunning.
 type JobState string
 
 // The states of a job.
@@ -43,7 +43,7 @@ const (
 type Job struct {
 	ID            string
 	State         JobState
-	Attempts      int // deliveries; the retries within a Consumer are added if the job becomes a dead letter
+	Attempts      int // deliveries; the retries within a Consumer are added when it returns the job to the server
 	Consumer      string
 	Due, Finished time.Time
 	Error         string // of the last failed attempt

@@ -2,24 +2,30 @@ package messaging
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
-// outcomeQueue holds the acknowledgements, dead letters and releases that have not been sent to the broker yet.
+// outcomeQueue holds the outcomes of messages that have not been sent to the broker yet.
 type outcomeQueue struct {
-	acks, burials, releases []*flight
-	failures                int
-	notBefore               time.Time // backoff after a failure
+	acks, postponements, burials, releases []*flight
+
+	postponedLast bool // acknowledgments and postponements take turns
+	failures      int
+	notBefore     time.Time // backoff after a failure
 }
 
-func (q *outcomeQueue) empty() bool { return len(q.acks)+len(q.burials)+len(q.releases) == 0 }
+func (q *outcomeQueue) empty() bool {
+	return len(q.acks)+len(q.postponements)+len(q.burials)+len(q.releases) == 0
+}
 
 // op is one broker call for some messages, and its result.
 type op struct {
 	kind    opKind
 	flights []*flight
 	reports map[*flight]Report // for opReport and opRelease
-	lost    []*Delivery
+	lost    []*Delivery        // from opRenew
+	kept    []*Delivery        // from opPostpone
 	err     error
 }
 
@@ -31,10 +37,14 @@ const (
 	opBury
 	opRelease
 	opReport
+	opPostpone
 )
 
 // opNames are used in log messages.
-var opNames = [...]string{opAck: "acknowledgments", opRenew: "lease renewals", opBury: "a dead letter", opRelease: "the release of messages"}
+var opNames = [...]string{
+	opAck: "acknowledgments", opRenew: "lease renewals", opBury: "a dead letter",
+	opRelease: "the release of messages", opPostpone: "the postponement of retries",
+}
 
 // first returns when the next outcome can be sent.
 func (q *outcomeQueue) first(now time.Time) (at time.Time, is bool) {
@@ -66,13 +76,23 @@ func (s *session) nextOp(now time.Time) (op, bool) {
 // maxResultBytes limits the results in one call, which delays the renewals on a slow link.
 const maxResultBytes = 256 << 10
 
+// maxPostponements likewise limits one call, whose errors have up to maxCause bytes each.
+const maxPostponements = 256
+
 // next returns the call for the next outcomes.
 func (q *outcomeQueue) next() (op, bool) {
+	q.postponements = slices.DeleteFunc(q.postponements, func(f *flight) bool { return f.lost })
 	if q.empty() || q.notBefore.After(time.Now()) {
 		return op{}, false
 	}
+	othersWait := len(q.acks)+len(q.burials)+len(q.releases) > 0
+	q.postponedLast = len(q.postponements) > 0 && !(q.postponedLast && othersWait)
 	var o op
 	switch {
+	case q.postponedLast:
+		n := min(len(q.postponements), maxPostponements)
+		o = op{kind: opPostpone, flights: q.postponements[:n]}
+		q.postponements = slices.Clone(q.postponements[n:])
 	case len(q.acks) > 0:
 		n := 0
 		for size := 0; n < len(q.acks) && size < maxResultBytes; n++ {
@@ -107,6 +127,8 @@ func (s *session) runOps(ctx context.Context) {
 			o.lost, o.err = s.source.Renew(within, ds...)
 		case opBury:
 			o.err = s.source.Bury(within, ds[0], o.flights[0].cause)
+		case opPostpone:
+			o.kept, o.err = s.postpone(within, o.flights)
 		case opReport:
 			o.err = s.report(within, o.reports)
 		case opRelease:
@@ -118,7 +140,7 @@ func (s *session) runOps(ctx context.Context) {
 	}
 }
 
-// finishOp handles the result of a broker call (an acknowledgement, renewal, dead letter or release). A failed call is retried.
+// finishOp handles the result of a broker call. A failed call is retried.
 func (s *session) finishOp(o op, now time.Time) {
 	if o.kind == opReport {
 		s.reported(o, now)
@@ -146,12 +168,16 @@ func (s *session) finishOp(o op, now time.Time) {
 		s.outcomes.acks = append(o.flights, s.outcomes.acks...)
 	case o.err != nil && o.kind == opBury:
 		s.outcomes.burials = append(s.outcomes.burials, o.flights...)
+	case o.err != nil && o.kind == opPostpone:
+		s.outcomes.postponements = append(o.flights, s.outcomes.postponements...)
 	case o.err != nil:
 		s.outcomes.releases = append(s.outcomes.releases, o.flights...)
 	case o.kind == opAck:
 		for _, f := range o.flights {
 			s.drop(f)
 		}
+	case o.kind == opPostpone:
+		s.postponed(o)
 	case o.kind == opBury:
 		s.drop(o.flights[0])
 		s.leaveLane(o.flights[0])
@@ -166,7 +192,7 @@ func (s *session) renewed(o op, now time.Time) {
 	}
 	for _, d := range o.lost {
 		f := s.held[d.Receipt]
-		if f == nil || f.finished {
+		if f == nil || f.Delivery != d || f.finished {
 			continue
 		}
 		s.lose(f, d.Cancelled)

@@ -18,7 +18,7 @@ type Queue struct {
 	Broker  Broker
 	Topic   string
 	Group   string
-	Timeout time.Duration // used if ctx has no deadline, except by Result; default 30 s
+	Timeout time.Duration // used if ctx has no deadline, except by Result and Wait; default 30 s
 }
 
 // Add publishes m to the queue's topic as Producer.Publish does, and returns the ID of the job. To be
@@ -50,13 +50,19 @@ func (q *Queue) Job(ctx context.Context, id string) (job Job, err error) {
 	return job, err
 }
 
-// Result blocks until a job is done or ctx is done, and returns what the handler has passed to
-// SetResult, or nil. It follows a job that was redriven. If the job is dead, parked, cancelled or
-// unknown, the error is a *JobError. A job becomes unknown if its queue is deleted.
+// Result is like Wait, and returns what the handler has passed to SetResult, or nil.
 func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
+	job, err := q.Wait(ctx, id)
+	return job.Result, err
+}
+
+// Wait blocks until a job is done or ctx is done, and returns the job's status. It follows a job that
+// was redriven. If the job is dead, parked, cancelled or unknown, the error is a *JobError. A job
+// becomes unknown if its queue is deleted.
+func (q *Queue) Wait(ctx context.Context, id string) (Job, error) {
 	b, err := q.broker()
 	if err != nil {
-		return nil, err
+		return Job{}, err
 	}
 	hadQueue, wasKnown := false, false
 	for try := 1; ; try++ {
@@ -64,22 +70,22 @@ func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 		job, err := b.AwaitJob(ctx, q.Topic, q.Group, id)
 		switch {
 		case Classify(err) == Hopeless:
-			return nil, err
+			return Job{}, err
 		case errors.Is(err, ErrNoQueue):
 			known := job.State == JobScheduled || job.State == JobWaiting
 			if hadQueue || wasKnown && !known {
-				return nil, &JobError{Job: Job{ID: id, State: JobUnknown}}
+				return Job{}, &JobError{Job: Job{ID: id, State: JobUnknown}}
 			}
 			wasKnown = known
 		case err != nil, job.State == JobScheduled:
 		case job.State == JobDone:
-			return job.Result, nil
+			return job, nil
 		case job.RedrivenAs != "":
 			id = job.RedrivenAs
 		case job.State == JobWaiting, job.State == JobRunning, job.State == JobRetrying:
 			id = job.ID // the name of a recurring schedule would move on to its next job
 		default:
-			return nil, &JobError{Job: job}
+			return Job{}, &JobError{Job: job}
 		}
 		hadQueue = hadQueue || err == nil
 		select {
@@ -88,7 +94,7 @@ func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 			if !errors.Is(err, context.Cause(ctx)) {
 				err = errors.Join(context.Cause(ctx), err)
 			}
-			return nil, fmt.Errorf("wait for job %s: %w", id, err)
+			return Job{}, fmt.Errorf("wait for job %s: %w", id, err)
 		}
 	}
 }

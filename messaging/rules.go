@@ -76,9 +76,9 @@ func (s *session) skips(d *Delivery) bool {
 	return d.Skipped || !s.filter.Matches(fields)
 }
 
-// abandonBatch forgets the messages after one that becomes a dead letter, because the broker then redelivers them.
+// abandonBatch forgets the messages after one that is postponed or becomes a dead letter, because the broker then redelivers them.
 func (s *session) abandonBatch(f *flight) {
-	if s.Rules.Batch <= 1 || f.lane == nil || len(f.lane.flights) <= 1 {
+	if !s.batched() || f.lane == nil || len(f.lane.flights) <= 1 {
 		return
 	}
 	for _, later := range f.lane.flights[1:] {

@@ -14,10 +14,11 @@ import (
 // messages, a third sends acknowledgements and other results to the broker, and each running handler has its own goroutine.
 type session struct {
 	*Consumer
-	source Source
-	jobs   JobSource      // the source, or nil if it is no JobSource
-	filter *filter.Filter // nil if the source applies it
-	lost   outage
+	source    Source
+	jobs      JobSource      // the source, or nil if it is no JobSource
+	postponer RetrySource    // likewise
+	filter    *filter.Filter // nil if the source applies it
+	lost      outage
 
 	held     map[any]*flight // by receipt
 	lanes    map[laneID]*lane
@@ -26,8 +27,8 @@ type session struct {
 	renewals renewals
 	running  int
 	stuck    stuckHandlers // not counted in running
-	// succeeded is how many of the held messages are processed but not yet acknowledged.
-	succeeded int
+	// settled is how many of the held messages only await their acknowledgment or postponement.
+	settled   int
 	outcomes  outcomeQueue
 	reports   reportQueue
 	isolation isolation
@@ -53,16 +54,18 @@ type received struct {
 
 // result is the return value of a handler.
 type result struct {
-	flight *flight // nil if a stuck handler has returned
-	err    error
-	value  []byte // from SetResult
-	stuck  bool   // the handler has not returned
+	flight   *flight // nil if a stuck handler has returned
+	err      error
+	value    []byte // from SetResult
+	valueErr error  // from SetResultJSON
+	stuck    bool   // the handler has not returned
 }
 
 func newSession(c *Consumer, source Source) *session {
 	jobs, _ := source.(JobSource)
+	postponer, _ := source.(RetrySource)
 	return &session{
-		Consumer: c, source: source, jobs: jobs, reports: reportQueue{added: make(chan struct{}, 1)},
+		Consumer: c, source: source, jobs: jobs, postponer: postponer, reports: reportQueue{added: make(chan struct{}, 1)},
 		held: map[any]*flight{}, lanes: map[laneID]*lane{},
 		want: make(chan int, 1), received: make(chan received, 1),
 		ops: make(chan op, 1), opsDone: make(chan op, 1), results: make(chan result, 2*c.Concurrency), // a stuck handler has two
@@ -196,19 +199,10 @@ func (s *session) dispatch(now time.Time) {
 
 func (s *session) hasFreeSlot() bool { return s.running+s.stuck.count < s.Concurrency }
 
-// renewedLease returns the lease by which renewals are timed. They also detect cancelled messages,
-// so they are frequent in a program that follows its jobs.
-func (s *session) renewedLease() time.Duration {
-	if s.History > 0 {
-		return min(s.Lease, 6*time.Second)
-	}
-	return s.Lease
-}
-
-// capacity returns how many more messages this member may hold. Messages that are processed but not yet acknowledged do not count,
+// capacity returns how many more messages this member may hold. Settled messages do not count,
 // unless very many have accumulated because the broker is not responding.
 func (s *session) capacity() int {
-	return min(s.Prefetch-len(s.held)+s.succeeded, 2*s.Prefetch-len(s.held))
+	return min(s.Prefetch-len(s.held)+s.settled, 2*s.Prefetch-len(s.held))
 }
 
 // next returns the time until the next message retry, lease renewal or broker call is due.

@@ -1,0 +1,126 @@
+package messaging
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// RetrySource is a JobSource whose system can hold a message until its retry. A Consumer uses it for
+// the deliveries that are Postponable.
+type RetrySource interface {
+	JobSource
+	// Postpone returns failed messages to the group, for redelivery with their current Attempt. It
+	// ignores those that the member no longer holds. kept are the messages that it cannot postpone, for
+	// example for lack of a permission. After an error, the call can be repeated.
+	Postpone(ctx context.Context, ps ...Postponement) (kept []*Delivery, err error)
+}
+
+// Postponement is a message that awaits its next attempt.
+type Postponement struct {
+	Delivery *Delivery
+	Received int           // the Attempt with which it was delivered
+	Delay    time.Duration // at most 30 days
+	Err      error         // of the failed attempt
+}
+
+// The range of delays that a retry waits in the system. A shorter one is not worth a redelivery.
+const (
+	minDelay = time.Second
+	maxDelay = 30 * 24 * time.Hour
+)
+
+// retry arranges the next attempt of a message, in the system if possible, and otherwise in the session.
+func (s *session) retry(f *flight, class Class, err error) {
+	now := time.Now()
+	failed := f.Attempt
+	if s.OnRetry != nil {
+		s.OnRetry(f.Message, err)
+	}
+	if class == Failed {
+		f.Attempt++
+	}
+	f.failures++
+	f.cause = err
+	s.Logger.Debug("handler failed", "topic", f.Topic, "id", f.ID, "attempt", f.Attempt, "err", err)
+
+	policy := f.policy.Retry
+	delay, requested := requestedDelay(err)
+	nominal := delay
+	f.at = now.Add(delay)
+	if !requested {
+		f.at = now.Add(policy.backoff(f.failures))
+		n := max(f.failures, failed) // earlier deliveries have failed too
+		nominal, delay = policy.nominal(n), policy.backoff(n)
+	}
+	// An outage would fail the other messages too, so it must keep the consumer from fetching them.
+	isOutage := class == Blameless && !requested
+	if isOutage || nominal < minDelay || nominal > maxDelay || !s.canPostpone(f) {
+		s.retryHere(f)
+		return
+	}
+	f.postponedTo = now.Add(delay)
+	s.settle(f)
+	s.outcomes.postponements = append(s.outcomes.postponements, f)
+}
+
+func (s *session) canPostpone(f *flight) bool {
+	// Outside a batch, a second message of the key shows that the group does not keep their order.
+	wouldReorder := f.lane != nil && len(f.lane.flights) > 1 && !s.batched()
+	return s.postponer != nil && f.Postponable && !f.policy.Retry.InProcess && !wouldReorder
+}
+
+// retryHere keeps a message in the session until f.at, or releases it if the session is stopping.
+func (s *session) retryHere(f *flight) {
+	if s.jobs != nil {
+		s.reports.fail(f, f.cause)
+	}
+	if s.stopping {
+		s.drop(f)
+		s.leaveLane(f)
+		s.outcomes.releases = append(s.outcomes.releases, f)
+		return
+	}
+	s.retries.add(f, f.at)
+}
+
+// postpone makes the broker call of an opPostpone.
+func (s *session) postpone(ctx context.Context, fs []*flight) (kept []*Delivery, err error) {
+	ps := make([]Postponement, len(fs))
+	for i, f := range fs {
+		ps[i] = Postponement{Delivery: f.Delivery, Received: f.received, Delay: max(time.Until(f.postponedTo), 0), Err: f.cause}
+	}
+	return s.postponer.Postpone(ctx, ps...)
+}
+
+// postponed handles the result of a successful opPostpone.
+func (s *session) postponed(o op) {
+	for _, f := range o.flights {
+		switch {
+		case f.lost:
+		case slices.Contains(o.kept, f.Delivery):
+			f.postponedTo = time.Time{}
+			s.unsettle(f)
+			s.retryHere(f)
+		default:
+			s.forgetPostponed(f)
+		}
+	}
+}
+
+// forgetRedelivered drops the messages that have come back before their postponement was confirmed, so
+// that the new deliveries run.
+func (s *session) forgetRedelivered(ds []*Delivery) {
+	for _, d := range ds {
+		if f := s.held[d.Receipt]; f != nil && !f.postponedTo.IsZero() {
+			s.forgetPostponed(f)
+		}
+	}
+}
+
+// forgetPostponed drops a message that the system will deliver again.
+func (s *session) forgetPostponed(f *flight) {
+	s.abandonBatch(f)
+	s.drop(f)
+	s.leaveLane(f)
+}
