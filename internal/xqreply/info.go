@@ -25,7 +25,7 @@ type Group struct {
 	Settings                                    []string // as in XQ.SET
 	Consumers, Lag, Pending, Backlog            int64
 	LagBlocked, Parked, Skipped, Expired, Epoch int64
-	InFlight, Held, Acked, Dead                 int64
+	InFlight, Held, Deliveries, Acked, Dead     int64
 	Paused                                      bool
 
 	HistoryJobs, HistoryBytes int64
@@ -62,7 +62,7 @@ func groupOf(f redisconn.Fields) Group {
 		Settings: f.Strings("settings"), Paused: f.Int("paused") == 1,
 		Consumers: f.Int("consumers"), Lag: f.Int("lag"), Pending: f.Int("pending"),
 		Backlog: stats.BacklogOf(f.Int), LagBlocked: f.Int("lag-blocked"), Parked: f.Int("parked"),
-		InFlight: f.Int("in-flight"), Held: f.Int("held"), Acked: f.Int("acked"), Dead: f.Int("dead"),
+		InFlight: f.Int("in-flight"), Held: f.Int("held"), Deliveries: f.Int("deliveries"), Acked: f.Int("acked"), Dead: f.Int("dead"),
 		Skipped: f.Int("skipped"), Expired: f.Int("expired"), Epoch: f.Int("epoch"),
 		HistoryJobs: f.Int("history-jobs"), HistoryBytes: f.Int("history-bytes"), HistorySince: f.Int("history-since"),
 	}

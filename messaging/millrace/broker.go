@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"log/slog"
 	"net"
 	"slices"
 	"sync"
@@ -22,43 +23,52 @@ type Broker struct {
 	// Remember is the deduplication window: how long the server remembers a message ID, so that publishing it again adds nothing. 0
 	// means the server's default of 100 s. The maximum is 30 days, or 1 day in Redis.
 	Remember time.Duration
-	// MaxLen and MaxAge limit the retention of each topic; 0 means unlimited. Millrace deletes only messages that all groups have
-	// acknowledged, and none while there is no group. Redis does not support MaxAge, and deletes the oldest messages beyond MaxLen
-	// even if they are unread. The limits replace the topic's settings when the broker first publishes to it.
+	// MaxLen, MaxAge, MaxBytes, Refuse and RefuseBytes are the fields of TopicSettings, for every topic
+	// that the broker publishes to, except those of Configure and of typed jobs. They replace a topic's
+	// limits at the first message. The first three skip a compacted topic, unless CompactBy is set.
+	//
+	// Deprecated: Use Configure, which changes one topic.
 	MaxLen int64
+	// Deprecated: Use Configure, which changes one topic.
 	MaxAge time.Duration
-	// MaxBytes is like MaxLen, for the stored size. At Refuse messages or RefuseBytes, a topic rejects
-	// new messages, and Producer retries them. Redis supports none of the three.
+	// Deprecated: Use Configure, which changes one topic.
 	MaxBytes, Refuse, RefuseBytes int64
-	// UniqueBy names a field: "key" for Message.Key, or a header. Publishing adds nothing while a message
-	// with the same value waits for its first delivery. It needs Millrace 0.7.
+	// UniqueBy, CompactBy, Tombstone and CompactAfter apply to the same topics, except dead-letter
+	// topics, and stay set there. Each of those topics then drops messages that share a value.
+	//
+	// Deprecated: Use Configure, which changes one topic.
 	UniqueBy string
-	// CompactBy names a field too. A topic then keeps only the latest message for each value, those that
-	// are younger than CompactAfter (0 means 10 minutes), and those that a group still needs. A message
-	// with the header that Tombstone names deletes its key. They need Millrace 0.7, and exclude UniqueBy.
-	// Neither setting applies to a dead-letter topic.
+	// Deprecated: Use Configure, which changes one topic.
 	CompactBy, Tombstone string
-	CompactAfter         time.Duration
+	// Deprecated: Use Configure, which changes one topic.
+	CompactAfter time.Duration
 	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
 	// up to 256, and needs Millrace 0.4.0 on every node. Message.Key selects the shard. Existing topics are used as they are, with or
 	// without Shards. Limits of length and size apply to each shard.
 	Shards int
+	// Logger receives the warnings about the deprecated fields; default slog.Default.
+	Logger *slog.Logger
 
 	client redis.UniversalClient
 	links  links
 	waits  *waitSlots
+	sharer sharer
+	warned sync.Map                  // see warnOnce
 	slow   atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
 
 	mu         sync.Mutex
 	server     *capabilities     // nil if not known yet
 	configured map[string]layout // topics whose settings were sent to the server
+	exempt     map[string]int64  // the topics of Configure, each with its MaxLen on Redis
+	firstKeyed string            // the first topic to which UniqueBy or CompactBy was applied
 
 	transactionsChecked time.Time // when the user was last found to be allowed MULTI and EXEC
 }
 
 // New returns a Broker that uses an existing client, which Close closes. The client's own retries should be disabled.
 func New(c redis.UniversalClient) *Broker {
-	b := &Broker{client: c, waits: newWaitSlots(c), configured: map[string]layout{}}
+	b := &Broker{client: c, waits: newWaitSlots(c), configured: map[string]layout{}, exempt: map[string]int64{}}
+	b.sharer.topics = map[string]*addQueue{}
 	hookDials(c, &b.links)
 	return b
 }
@@ -81,6 +91,7 @@ func producer(id string) string {
 
 // Publish implements messaging.Broker. The messages of a topic are added in one transaction; in a sharded topic,
 // those of each key. If only some are stored, as at a REFUSE limit, it returns a PartialError.
+// On Millrace, concurrent calls with one message each share round trips.
 func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 	ids := make([]string, len(msgs))
 	err := b.publish(ctx, msgs, ids)
@@ -113,7 +124,7 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message, ids []st
 			err = b.add(ctx, has, msgs[:n], stored)
 		}
 		if err != nil {
-			return b.explain(ctx, err, msgs[:n])
+			return b.explain(ctx, err, entriesOf(msgs[:n]))
 		}
 		msgs, stored = msgs[n:], stored[n:]
 	}
@@ -123,13 +134,13 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message, ids []st
 const defaultRemember = 100 * time.Second
 
 // markUncertain adds the deduplication window to an error after which messages may have been stored.
-func (b *Broker) markUncertain(has *capabilities, err error) error {
+func markUncertain(err error, window time.Duration) error {
 	_, isReply := errors.AsType[redis.Error](err)
 	op, isNetwork := errors.AsType[*net.OpError](err)
-	if !has.idempotent || isReply && !errcode.RuleOf(err).MayHaveRun || isNetwork && op.Op == "dial" {
+	if (isReply && !errcode.RuleOf(err).MayHaveRun) || (isNetwork && op.Op == "dial") {
 		return err
 	}
-	return &messaging.UncertainError{Window: b.window(), Err: err}
+	return &messaging.UncertainError{Window: window, Err: err}
 }
 
 // window returns the deduplication window, which the server keeps in whole seconds.
@@ -146,10 +157,45 @@ func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Me
 	if err != nil {
 		return err
 	}
-	if err := b.addConfigured(ctx, has, l, msgs, stored); err != nil {
-		return b.markUncertain(has, err)
+	if m := &msgs[0]; len(msgs) == 1 && has.queues {
+		stored[0], err = b.addOne(ctx, m.Topic, l, addMessage(m, l.fields(m), l.addOptions()...))
+	} else {
+		err = b.addConfigured(ctx, has, l, msgs, stored)
 	}
-	return nil
+	if err != nil && has.idempotent {
+		return markUncertain(err, b.window())
+	}
+	return err
+}
+
+// addOne sends an XADD to Millrace, and returns the entry ID.
+func (b *Broker) addOne(ctx context.Context, topic string, l layout, command []any) (id string, err error) {
+	id, err = b.sendAdd(ctx, topic, l, command)
+	switch {
+	case err == nil:
+		return id, nil
+	case errors.Is(err, context.Canceled): // the server and its settings are not at fault
+		return "", err
+	case l.sharded():
+		return "", b.shardedFailure(topic, err)
+	}
+	return "", b.Failure(err)
+}
+
+// addMessage returns the XADD for a message.
+func addMessage(m *messaging.Message, fields []any, options ...any) []any {
+	identity := m.Identity()
+	return addCommand(m.Topic, producer(identity), identity, fields, options...)
+}
+
+// addCommand returns an XADD, which is deduplicated unless id is empty.
+func addCommand(topic, producer, id string, fields []any, options ...any) []any {
+	add := make([]any, 0, 6+len(options)+len(fields))
+	add = append(append(add, "XADD", topic), options...)
+	if id != "" {
+		add = append(add, "IDMP", producer, id)
+	}
+	return append(append(add, "*"), fields...)
 }
 
 func (b *Broker) addConfigured(ctx context.Context, has *capabilities, l layout, msgs []messaging.Message, stored []string) (err error) {
@@ -165,8 +211,8 @@ func (b *Broker) addConfigured(ctx context.Context, has *capabilities, l layout,
 			identity := msgs[i].Identity()
 			adds[i].ProducerID, adds[i].IdempotentID = producer(identity), identity
 		}
-		if b.MaxLen > 0 && !has.queues {
-			adds[i].MaxLen, adds[i].Approx = b.MaxLen, true
+		if !has.queues {
+			adds[i].MaxLen, adds[i].Approx = b.redisMaxLen(msgs[i].Topic), true
 		}
 	}
 	if len(adds) == 1 {
@@ -198,43 +244,16 @@ func (b *Broker) configureTopic(ctx context.Context, has *capabilities, m *messa
 	if err != nil {
 		return l, err
 	}
-	if err := b.setRetention(ctx, has, topic, l); err != nil {
-		return l, b.Failure(err)
+	if err := b.applyFields(ctx, has, m, l); err != nil {
+		return l, err
 	}
-	if err := b.setKeys(ctx, has, m); err != nil {
-		return l, b.Failure(err)
-	}
-	if err := b.setDeduplication(ctx, has, topic, l); err != nil {
+	if err := b.setDeduplication(ctx, has, topic); err != nil {
 		return l, b.Failure(err)
 	}
 	b.mu.Lock()
 	b.configured[topic] = l
 	b.mu.Unlock()
 	return l, nil
-}
-
-func (b *Broker) setRetention(ctx context.Context, has *capabilities, topic string, l layout) error {
-	var limits []any
-	limit := func(name string, value int64) {
-		if value > 0 {
-			limits = append(limits, name, value)
-		}
-	}
-	limit("MAXLEN", b.MaxLen)
-	limit("MAXAGE", millis(b.MaxAge))
-	limit("MAXBYTES", b.MaxBytes)
-	if limits != nil {
-		limits = append(limits, "ACKED")
-	}
-	limit("REFUSE", b.Refuse)
-	limit("REFUSEBYTES", b.RefuseBytes)
-	if l.sharded() && max(b.Refuse, b.RefuseBytes) > 0 {
-		limits = append(limits, "PERSHARD")
-	}
-	if !has.queues || limits == nil {
-		return nil
-	}
-	return b.client.Do(ctx, append([]any{"XQ.SET", topic}, limits...)...).Err()
 }
 
 // millis rounds up, because 0 turns a setting off.
@@ -245,24 +264,9 @@ func millis(d time.Duration) int64 {
 	return d.Milliseconds()
 }
 
-func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic string, l layout) error {
+func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic string) error {
 	if !has.idempotent || b.Remember <= 0 {
 		return nil
 	}
-	set := []any{"XCFGSET", topic, "IDMP-DURATION", int64(b.window() / time.Second), "IDMP-MAXSIZE", has.maxIDMPSize}
-	if l.sharded() {
-		return b.client.Do(ctx, set...).Err()
-	}
-	// XCFGSET needs an existing stream, so a temporary group is created with MKSTREAM. The group is destroyed again, because an unused
-	// group would keep entries from being deleted.
-	const maker = "messaging.maker"
-	err := b.Transaction(ctx, topic, func(p redis.Pipeliner) {
-		p.XGroupCreateMkStream(ctx, topic, maker, "0")
-		p.XGroupDestroy(ctx, topic, maker)
-		p.Do(ctx, set...)
-	})
-	if errcode.Is(err, errcode.BusyGroup) {
-		return nil
-	}
-	return err
+	return b.onStream(ctx, topic, []any{"XCFGSET", topic, "IDMP-DURATION", int64(b.window() / time.Second), "IDMP-MAXSIZE", has.maxIDMPSize})
 }

@@ -43,7 +43,7 @@ func (m *member) publishDeadLetter(ctx context.Context, d *messaging.Delivery, c
 		return err
 	case m.recording: // an acknowledgment would record the job as done
 		return m.nack(ctx, d, "FATAL", cause, "DEADID", deadID)
-	case m.s.Rules.Batch <= 1:
+	case m.Settings().Batch <= 1:
 		return m.Ack(ctx, d)
 	}
 	err = m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
@@ -53,15 +53,21 @@ func (m *member) publishDeadLetter(ctx context.Context, d *messaging.Delivery, c
 	return m.Failure(err)
 }
 
-// nack reports the last failure of a message. Most attempts were made in this process, so it first
+// nack reports the last failure of a message. Attempts may have been made in this process, so it first
 // sets the delivery count on the server.
 func (m *member) nack(ctx context.Context, d *messaging.Delivery, mode string, cause error, options ...any) error {
 	r := d.Receipt.(receipt)
 	owner := m.releaser(r.topic)
-	nack := []any{"XQ.NACK", r.topic, m.s.Group, owner, mode, "IDS", 1, r.id, "ERROR", cause.Error()}
 	err := m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
-		p.Do(ctx, "XCLAIM", r.topic, m.s.Group, owner, 0, r.id, "RETRYCOUNT", d.Attempt, "JUSTID")
-		p.Do(ctx, append(nack, options...)...)
+		send := func(mode string) {
+			p.Do(ctx, "XCLAIM", r.topic, m.s.Group, owner, 0, r.id, "RETRYCOUNT", d.Attempt, "JUSTID")
+			p.Do(ctx, append([]any{"XQ.NACK", r.topic, m.s.Group, owner, mode, "IDS", 1, r.id, "ERROR", cause.Error()}, options...)...)
+		}
+		send(mode)
+		// The group may allow more attempts than this message has. If not, FAIL has ended it, and this does nothing.
+		if mode == "FAIL" && (m.s.AttemptsOf != nil || m.s.Defaults != nil) {
+			send("FATAL")
+		}
 	})
 	return m.Failure(err)
 }

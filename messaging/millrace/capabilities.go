@@ -20,6 +20,7 @@ type capabilities struct {
 	queues      bool // the XQ commands
 	rules       bool // delivery rules in XQ.SET
 	shards      bool // XQ.TOPIC
+	jobs        bool // the errors, progress and results of jobs
 	keys        bool // UNIQUEBY and COMPACTBY
 	idempotent  bool // XADD ... IDMP
 	noEvict     bool // XADD ... NOEVICT
@@ -58,7 +59,7 @@ func (b *Broker) inferInfo(ctx context.Context) (string, error) {
 	for _, newest := range []struct {
 		command string
 		level   int
-	}{{"XQ.LATEST", 7}, {"XQ.TRIMMED", 5}, {"XQ.TOPIC", 4}, {"XQ.SET", 2}} {
+	}{{"XQ.LATEST", 7}, {"XQ.JOB", 6}, {"XQ.TRIMMED", 5}, {"XQ.TOPIC", 4}, {"XQ.SET", 2}} {
 		err := b.client.Do(ctx, newest.command).Err()
 		if errcode.Is(err, errcode.WrongArity) {
 			return fmt.Sprintf("millrace_version:\nmillrace_level:%d", newest.level), nil
@@ -89,7 +90,8 @@ func capabilitiesOf(info string) *capabilities {
 	if millrace {
 		return &capabilities{
 			queues: level >= feature.Queues, rules: level >= feature.Rules, shards: level >= feature.Topics, noEvict: level >= feature.RedriveLimits,
-			keys: level >= feature.KeyedStreams, idempotent: true, claims: true, nacks: true, maxCount: level >= feature.MaxCount, maxIDMPSize: 1_000_000,
+			jobs: level >= feature.JobRecords, keys: level >= feature.KeyedStreams,
+			idempotent: true, claims: true, nacks: true, maxCount: level >= feature.MaxCount, maxIDMPSize: 1_000_000,
 		}
 	}
 	since := func(wantMajor, wantMinor int) bool {

@@ -14,7 +14,10 @@ import (
 	"github.com/millrace-io/millrace/messaging"
 )
 
-var errNoQueues = errors.New("the server has no work queues")
+var (
+	errNoQueues = errors.New("the server has no work queues")
+	errTooOld   = errors.New("the server is Redis, or is at a lower level")
+)
 
 func needsJobs(feature string, cause error) error {
 	return messaging.Permanent(fmt.Errorf("%w: %s needs Millrace 0.6 at feature level 6: %w", errors.ErrUnsupported, feature, cause))

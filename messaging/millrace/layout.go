@@ -28,12 +28,22 @@ func (l layout) orderField() string {
 }
 
 // fields returns the entry for a message. Message.Key is the default for the field that selects the shard.
-func (l layout) fields(m *messaging.Message) []any {
-	fields := Fields(m)
-	if _, found := l.keyOf(fields); !found && l.key != "" && m.Key != "" {
-		fields = append(fields, l.key, m.Key)
+func (l layout) fields(m *messaging.Message) []any { return l.withKey(Fields(m), m.Key) }
+
+// withKey appends the field that selects the shard, unless the entry has it or key is empty.
+func (l layout) withKey(fields []any, key string) []any {
+	if _, found := l.keyOf(fields); !found && l.key != "" && key != "" {
+		return append(fields, l.key, key)
 	}
 	return fields
+}
+
+// addOptions returns the options of XADD. A deleted topic must not come back as a plain stream.
+func (l layout) addOptions() []any {
+	if l.sharded() {
+		return []any{"NOMKSTREAM"}
+	}
+	return nil
 }
 
 // keyOf returns the value that selects the shard of an entry.

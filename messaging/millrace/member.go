@@ -37,7 +37,7 @@ func (m *member) receive(ctx context.Context, limit int) (out []*messaging.Deliv
 	if m.released.Swap(false) {
 		m.swept = time.Time{}
 	}
-	if !m.has.claims && time.Since(m.swept) > m.s.Lease/2 {
+	if !m.has.claims && time.Since(m.swept) > m.Settings().Lease/2 {
 		for _, topic := range topics {
 			if out, err = m.sweep(ctx, out, topic, limit-len(out)); err != nil {
 				return out, err
@@ -56,8 +56,8 @@ func (m *member) receive(ctx context.Context, limit int) (out []*messaging.Deliv
 	} else {
 		command = append(command, "count", max(limit/len(topics), 1))
 	}
-	if m.has.claims && m.s.Lease > 0 {
-		command = append(command, "claim", m.s.Lease.Milliseconds())
+	if m.has.claims && m.Settings().Lease > 0 {
+		command = append(command, "claim", m.Settings().Lease.Milliseconds())
 	}
 	block := m.maxBlock() / time.Duration(max(1, len(m.s.Topics)/len(topics)))
 	out, err = m.reader.read(ctx, command, block, topics, slices.Repeat([]string{">"}, len(topics)))
@@ -81,7 +81,7 @@ func (m *member) receive(ctx context.Context, limit int) (out []*messaging.Deliv
 // sweep claims the messages of dead members, on servers where XREADGROUP lacks CLAIM.
 func (m *member) sweep(ctx context.Context, out []*messaging.Delivery, topic string, limit int) ([]*messaging.Delivery, error) {
 	for start := "0-0"; limit > 0; {
-		reply, err := m.client.Do(ctx, "xautoclaim", topic, m.s.Group, m.name, m.s.Lease.Milliseconds(), start, "count", limit).Result()
+		reply, err := m.client.Do(ctx, "xautoclaim", topic, m.s.Group, m.name, m.Settings().Lease.Milliseconds(), start, "count", limit).Result()
 		if err != nil {
 			return out, m.Failure(err)
 		}
@@ -157,7 +157,7 @@ func (m *member) Renew(ctx context.Context, ds ...*messaging.Delivery) (lost []*
 		}
 		// XCLAIM renews the leases. MinIdle skips a message that was redelivered to another member meanwhile, because its idle time is
 		// shorter.
-		mine, err := m.client.XClaimJustID(ctx, &redis.XClaimArgs{Stream: topic, Group: m.s.Group, Consumer: m.name, MinIdle: m.s.Lease / 5, Messages: ids}).Result()
+		mine, err := m.client.XClaimJustID(ctx, &redis.XClaimArgs{Stream: topic, Group: m.s.Group, Consumer: m.name, MinIdle: m.Settings().Lease / 5, Messages: ids}).Result()
 		for _, id := range mine {
 			kept[receipt{topic, id}] = true
 		}
@@ -215,12 +215,12 @@ func (m *member) Release(ctx context.Context, ds ...*messaging.Delivery) error {
 			if owner := m.releaser(r.topic); owner != m.name {
 				p.Do(ctx, "XCLAIM", r.topic, m.s.Group, owner, 0, r.id, "JUSTID")
 			}
-			if m.s.Rules.Batch > 1 { // the first release frees the whole batch, so the others must check the owner
+			if m.Settings().Batch > 1 { // the first release frees the whole batch, so the others must check the owner
 				p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, "SILENT", "IDS", 1, r.id)
 			} else if m.has.nacks {
 				p.XNack(ctx, &redis.XNackArgs{Stream: r.topic, Group: m.s.Group, Mode: "SILENT", IDs: []string{r.id}, RetryCount: &count})
 			} else {
-				p.Do(ctx, "XCLAIM", r.topic, m.s.Group, m.name, 0, r.id, "IDLE", m.s.Lease.Milliseconds(), "RETRYCOUNT", count, "JUSTID")
+				p.Do(ctx, "XCLAIM", r.topic, m.s.Group, m.name, 0, r.id, "IDLE", m.Settings().Lease.Milliseconds(), "RETRYCOUNT", count, "JUSTID")
 			}
 		}
 		return nil

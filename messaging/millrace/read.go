@@ -24,6 +24,8 @@ type reader struct {
 	filter   *filter.Filter // nil if the server applies it
 	// layoutOf returns the layout of a topic from which entries were read.
 	layoutOf func(ctx context.Context, topic string) (layout, error)
+	// postponable returns Delivery.Postponable. It is nil without a group.
+	postponable func(*messaging.Delivery, *entry) bool
 }
 
 func newReader(c redis.UniversalClient) reader {
@@ -73,6 +75,7 @@ func (r reader) read(ctx context.Context, command []any, block time.Duration, to
 		for _, e := range streams[topic] {
 			d := e.delivery(topic, r.filter)
 			l.locate(&d.Message, &e)
+			d.Postponable = r.postponable != nil && r.postponable(d, &e)
 			out = append(out, d)
 		}
 		delete(streams, topic) // a topic may be named twice

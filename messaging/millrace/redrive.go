@@ -56,10 +56,23 @@ func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 	if err := b.checkUnkeyed(ctx, has, m.Topic); err != nil {
 		return err
 	}
-	err = b.client.Do(ctx, addCommand(&m, l.fields(&m), "NOEVICT")...).Err()
+	err = b.client.Do(ctx, addMessage(&m, l.fields(&m), "NOMKSTREAM", "NOEVICT")...).Err()
 	missing, belowLevel := errors.Is(err, redis.Nil), errcode.IsBelowLevel(err)
 	if missing || belowLevel {
 		return b.Publish(ctx, m)
 	}
 	return b.Failure(err)
+}
+
+// checkUnkeyed returns an error if a topic has UNIQUEBY or COMPACTBY. A copy for one group would then
+// absorb the jobs of the others, or replace a later message. A user who may not ask gets no error.
+func (b *Broker) checkUnkeyed(ctx context.Context, has *capabilities, topic string) error {
+	settings, err := b.streamSettings(ctx, has, topic)
+	for _, option := range []string{"UNIQUEBY", "COMPACTBY"} {
+		if hasAny(settings, option) {
+			return fmt.Errorf("%w: topic %q has %s, so only the server can redrive to it: use Redrive and the default dead-letter topic",
+				errors.ErrUnsupported, topic, option)
+		}
+	}
+	return err
 }

@@ -46,7 +46,7 @@ func (m *member) appendRules(args []any, l layout) []any {
 	for _, t := range m.filter.Terms() {
 		option(m.has.rules, "FILTER", t.Field, t.Pattern)
 	}
-	option(r.FairBy == "" && r.PriorityBy == "" && l.orderField() != "", "ORDERBY", l.orderField())
+	option(m.orderBy(l) != "", "ORDERBY", m.orderBy(l))
 	option(r.Batch != 0, "BATCH", r.Batch)
 	option(r.FairBy != "", "FAIRBY", r.FairBy)
 	option(r.KeyLimit != 0, "KEYLIMIT", r.KeyLimit)
@@ -57,6 +57,14 @@ func (m *member) appendRules(args []any, l layout) []any {
 	option(r.Expire != 0, "EXPIRE", r.Expire.Milliseconds())
 	option(r.Exclusive, "EXCLUSIVE")
 	return args
+}
+
+// orderBy returns the field of the group's ORDERBY, or "" if it has none.
+func (m *member) orderBy(l layout) string {
+	if m.s.Rules.FairBy != "" || m.s.Rules.PriorityBy != "" {
+		return ""
+	}
+	return l.orderField()
 }
 
 // passes reports whether the entry matches a filter, which may be nil.

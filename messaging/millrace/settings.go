@@ -3,7 +3,6 @@ package millrace
 import (
 	"context"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/errcode"
@@ -34,11 +33,7 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout, cre
 	former := group.Settings
 	args := []any{topic, "GROUP", m.s.Group, "ACKWAIT", max(m.s.Lease.Milliseconds(), 100)}
 	if m.serverBuries(topic) {
-		attempts := m.s.Attempts
-		if attempts <= 0 || attempts > maxDeliveries { // the server must still create dead letters for permanent errors, and redrive them
-			attempts = maxDeliveries
-		}
-		args = append(args, "DEADLETTER", attempts, m.deadLetterTopic(topic))
+		args = append(args, "DEADLETTER", m.deliveryLimit(), m.deadLetterTopic(topic))
 	}
 	if idle := m.consumerIdle(former, created); idle > 0 {
 		args = append(args, "CONSUMERIDLE", idle)
@@ -63,6 +58,15 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout, cre
 		return m.jobFailure("History", err)
 	}
 	return m.Failure(err)
+}
+
+// deliveryLimit returns the number for DEADLETTER. With unlimited attempts, the server must still
+// create dead letters for permanent errors, and redrive them.
+func (m *member) deliveryLimit() int64 {
+	if m.s.Attempts <= 0 {
+		return maxDeliveries
+	}
+	return min(int64(m.s.Attempts), maxDeliveries)
 }
 
 // operatorSettings returns those of a group's former settings for which a Consumer has no field.
@@ -99,9 +103,5 @@ func (m *member) consumerIdle(former []string, created bool) int64 {
 	case created:
 		return millis(defaultConsumerIdle)
 	}
-	var ms int64
-	if values, ok := queueopts.Get(former, "CONSUMERIDLE"); ok {
-		ms, _ = strconv.ParseInt(values[0], 10, 64) // the server has validated it
-	}
-	return ms
+	return numberIn(former, "CONSUMERIDLE")
 }

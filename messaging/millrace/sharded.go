@@ -49,6 +49,11 @@ func (b *Broker) addSharded(ctx context.Context, client redis.UniversalClient, l
 	if err != nil {
 		b.reloadSlots(ctx)
 	}
+	return b.shardedFailure(topic, err)
+}
+
+// shardedFailure is Failure for an add to a sharded topic, whose layout Failure keeps.
+func (b *Broker) shardedFailure(topic string, err error) error {
 	if errors.Is(err, redis.Nil) {
 		err = errTopicDeleted
 	}
@@ -99,18 +104,9 @@ func addsByKey(l layout, msgs []messaging.Message) (groups [][]shardedAdd) {
 		if keyed {
 			groupOf[key] = at
 		}
-		groups[at] = append(groups[at], shardedAdd{i, addCommand(&msgs[i], fields)})
+		groups[at] = append(groups[at], shardedAdd{i, addMessage(&msgs[i], fields, l.addOptions()...)})
 	}
 	return groups
-}
-
-// addCommand returns the XADD for a message. NOMKSTREAM keeps a deleted topic from coming back as a plain stream.
-func addCommand(m *messaging.Message, fields []any, options ...any) []any {
-	add := append([]any{"XADD", m.Topic, "NOMKSTREAM"}, options...)
-	if identity := m.Identity(); identity != "" {
-		add = append(add, "IDMP", producer(identity), identity)
-	}
-	return append(append(add, "*"), fields...)
 }
 
 // pipelineError returns err, or else the first error or null within the reply to an EXEC.

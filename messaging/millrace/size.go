@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
@@ -14,13 +15,13 @@ import (
 // minSizeLimit is the smallest value that the server's size limits can have.
 const minSizeLimit = 1 << 20
 
-// explain converts a broken-connection error to a permanent error if the messages exceed a server limit. The server closes the
+// explain converts a broken-connection error to a permanent error if the entries exceed a server limit. The server closes the
 // connection while the client is still writing, so the client may never read the reason.
-func (b *Broker) explain(ctx context.Context, err error, msgs []messaging.Message) error {
+func (b *Broker) explain(ctx context.Context, err error, entries iter.Seq[[]any]) error {
 	if reply := redis.Error(nil); errors.As(err, &reply) {
 		return err
 	}
-	largest, total := sizes(msgs)
+	largest, total := sizes(entries)
 	for setting, size := range map[string]int{"proto-max-bulk-len": largest, "client-query-buffer-limit": total} {
 		if size <= minSizeLimit {
 			continue
@@ -34,17 +35,33 @@ func (b *Broker) explain(ctx context.Context, err error, msgs []messaging.Messag
 	return err
 }
 
-// sizes returns the size of the largest field, and an upper bound for the size of the commands that add the messages.
-func sizes(msgs []messaging.Message) (largest, total int) {
+// entriesOf yields the fields of each message, with the other arguments of its XADD that vary in size.
+func entriesOf(msgs []messaging.Message) iter.Seq[[]any] {
+	return func(yield func([]any) bool) {
+		for i := range msgs {
+			if !yield(append(Fields(&msgs[i]), msgs[i].Topic, msgs[i].Identity())) {
+				return
+			}
+		}
+	}
+}
+
+// sizes returns the size of the largest field, and an upper bound for the size of the commands that add the entries.
+func sizes(entries iter.Seq[[]any]) (largest, total int) {
 	const perCommand, perField = 256, 32 // the other arguments, and the protocol's framing
-	for i := range msgs {
-		total += perCommand + len(msgs[i].Topic) + len(msgs[i].Identity())
-		for _, f := range Fields(&msgs[i]) {
-			text, _ := f.(string)
-			data, _ := f.([]byte)
-			largest = max(largest, len(text), len(data))
-			total += perField + len(text) + len(data)
+	for fields := range entries {
+		total += perCommand
+		for _, f := range fields {
+			largest = max(largest, argumentSize(f))
+			total += perField + argumentSize(f)
 		}
 	}
 	return largest, total
+}
+
+// argumentSize returns the length of a string or byte slice, and 0 for other values.
+func argumentSize(arg any) int {
+	text, _ := arg.(string)
+	data, _ := arg.([]byte)
+	return len(text) + len(data)
 }

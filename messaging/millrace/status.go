@@ -1,7 +1,6 @@
 package millrace
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -59,13 +58,16 @@ var errLargeResult = errors.New("the result exceeds 64 KiB")
 
 // ackResults acknowledges the messages whose results the server accepts, and returns the others.
 func (m *member) ackResults(ctx context.Context, ds []*messaging.Delivery) (rest []*messaging.Delivery, err error) {
-	if !slices.ContainsFunc(ds, func(d *messaging.Delivery) bool { return d.Result != nil }) {
+	if !slices.ContainsFunc(ds, func(d *messaging.Delivery) bool { return d.Result != nil || d.ResultErr != nil }) {
 		return ds, nil
 	}
 	var sending, dropped []*messaging.Delivery
 	size := 0
 	for _, d := range ds {
 		switch {
+		case d.ResultErr != nil:
+			m.warnOfResult(d, d.ResultErr)
+			dropped = append(dropped, d)
 		case d.Result == nil:
 			rest = append(rest, d)
 		case len(d.Result) > maxResult:
@@ -85,10 +87,10 @@ func (m *member) ackResults(ctx context.Context, ds []*messaging.Delivery) (rest
 	}
 	replies, failed := p.Exec(ctx)
 	for i, reply := range replies {
-		if reply.(*redis.Cmd).Val() != nil {
+		err := m.jobFailure("SetResult", replyError(reply.(*redis.Cmd), failed))
+		if err == nil {
 			continue
 		}
-		err := m.jobFailure("SetResult", cmp.Or(reply.Err(), failed))
 		if messaging.Classify(err) != messaging.Hopeless && !errcode.Is(err, errcode.OOM, errcode.Misconf) {
 			return nil, err
 		}
@@ -148,7 +150,14 @@ func (m *member) markCancelled(ctx context.Context, lost []*messaging.Delivery) 
 func (m *member) markSuspects(ctx context.Context, ds []*messaging.Delivery) {
 	var last []*messaging.Delivery
 	for _, d := range ds {
-		if m.s.Attempts >= 2 && d.Attempt == m.s.Attempts {
+		if d.Attempt < 2 {
+			continue
+		}
+		limit := m.s.Attempts
+		if m.s.AttemptsOf != nil {
+			limit = m.s.AttemptsOf(d.Message)
+		}
+		if d.Attempt == limit {
 			d.Suspect = true
 			last = append(last, d)
 		}

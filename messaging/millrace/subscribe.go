@@ -3,6 +3,7 @@ package millrace
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -29,6 +30,9 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	if err != nil {
 		return nil, messaging.Permanent(err)
 	}
+	if s.Defaults != nil && !has.jobs {
+		return nil, needsJobs(fmt.Sprintf("this worker of %q", s.Topics), errTooOld)
+	}
 	reader := newReader(b.client)
 	if s.Group == "" || !has.rules {
 		reader.filter = wanted
@@ -42,11 +46,18 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	m := &member{Broker: b, reader: reader, filter: wanted, s: s, has: has, name: "m-" + rand.Text()[:12]}
 	m.layouts, m.serial = map[string]layout{}, map[string]bool{}
 	m.reader.layoutOf = func(_ context.Context, topic string) (layout, error) { return m.layouts[topic], nil }
+	m.reader.postponable = m.postponable
+	m.settings.Store(&messaging.GroupSettings{Lease: s.Lease, Batch: s.Rules.Batch})
 	for _, topic := range s.Topics {
 		if err := m.join(ctx, topic); err != nil {
 			return nil, err
 		}
 		m.serial[topic] = s.Rules.Exclusive && m.layouts[topic].orderField() == ""
+	}
+	if s.Defaults != nil {
+		if err := m.follow(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return m, nil
 }
@@ -64,11 +75,16 @@ type member struct {
 	swept   time.Time         // when sweep last claimed the messages of dead members
 	turn    int               // counts reads, to choose the next topic if each is read separately
 
-	released         atomic.Bool // messages were released since the last sweep
-	jobDenied        time.Time   // when Receive last found that it cannot use XQ.JOB
-	recording        bool        // the server keeps the errors and outcomes of jobs
-	recordingChecked time.Time
-	resultWarned     time.Time
+	released          atomic.Bool // messages were released since the last sweep
+	jobDenied         time.Time   // when Receive last found that it cannot use XQ.JOB
+	recording         bool        // the server keeps the errors and outcomes of jobs
+	recordingChecked  time.Time
+	postponing        bool // retries may wait in the server
+	postponingChecked time.Time
+	resultWarned      time.Time
+
+	settings      atomic.Pointer[messaging.GroupSettings]
+	stopFollowing context.CancelFunc // nil without Subscription.Defaults
 }
 
 // join creates the group on a topic if it does not exist, and makes it a work queue if the server supports that.
@@ -92,6 +108,9 @@ func (m *member) join(ctx context.Context, topic string) error {
 	}
 	if err != nil && !errcode.Is(err, errcode.BusyGroup) {
 		return m.Failure(err)
+	}
+	if m.s.Defaults != nil {
+		return m.adoptGroup(ctx, topic, l)
 	}
 	return m.configureGroup(ctx, topic, l, created)
 }
@@ -128,6 +147,9 @@ func tag(key string) string {
 
 // Close implements messaging.Source. It deletes the consumer unless it has pending messages.
 func (m *member) Close() error {
+	if m.stopFollowing != nil {
+		m.stopFollowing()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	for _, topic := range m.s.Topics {

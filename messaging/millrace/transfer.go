@@ -18,10 +18,10 @@ const (
 
 // maxBlock returns how long a read waits for entries. A read that takes a third longer is in transit.
 func (m *member) maxBlock() time.Duration {
-	if !m.has.queues || m.s.Lease <= 0 {
+	if !m.has.queues || m.Settings().Lease <= 0 {
 		return time.Second
 	}
-	return min(max(m.s.Lease/4, 250*time.Millisecond), time.Second)
+	return min(max(m.Settings().Lease/4, 250*time.Millisecond), time.Second)
 }
 
 // renewInTransit renews the leases of entries whose reply is still arriving, until stop is called.
@@ -30,7 +30,7 @@ func (m *member) renewInTransit(ctx context.Context) (stop func()) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	began, interval := time.Now(), max(m.s.Lease, time.Second)/3
+	began, interval := time.Now(), max(m.Settings().Lease, time.Second)/3
 	timer := time.AfterFunc(interval, func() {
 		for ticks := time.Tick(interval); ctx.Err() == nil; {
 			for _, topic := range m.s.Topics {

@@ -1,5 +1,7 @@
 package queueopts
 
+import "strings"
+
 // Describe returns the option with a token that a node has reported. An unknown option, which is
 // from a newer node, has one value.
 func Describe[T ~string](token T) *Option {
@@ -33,6 +35,17 @@ func FirstPerShard[T ~string](settings []T) T {
 	for _, option := range Split(settings) {
 		if Describe(option[0]).PerShard {
 			return option[0]
+		}
+	}
+	return ""
+}
+
+// Sorting returns the option by which a group sorts its jobs, with its field, or "" if there is none.
+func Sorting(settings []string) string {
+	for _, option := range Split(settings) {
+		switch option[0] {
+		case "ORDERBY", "FAIRBY", "PRIORITYBY":
+			return strings.Join(option, " ")
 		}
 	}
 	return ""

@@ -1,0 +1,82 @@
+package millrace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/messaging"
+)
+
+// Entry is a stream entry without the fields that Publish adds, such as a job for the Node.js and
+// Python packages.
+type Entry struct {
+	Topic  string
+	Fields []string // names and values
+	// ID and Producer identify the entry for deduplication; by default the producer is derived from
+	// the ID. With Delay, Every or Cron, ID is the name of the schedule.
+	ID, Producer string
+	Delay, Every time.Duration
+	Cron, Zone   string
+}
+
+// AddEntry makes a single attempt to add or schedule an entry, and returns its entry ID or the name of
+// its schedule. Pass the call to messaging.Try for retries. If the entry has a field key, that is
+// the default for the KEY of a sharded topic. It needs Millrace 0.6.
+func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
+	if e.ID == "" {
+		return "", messaging.Permanent(errors.New("the entry has no ID"))
+	}
+	has, err := b.capabilities(ctx)
+	if err != nil {
+		return "", err
+	}
+	if !has.jobs {
+		return "", needsJobs(fmt.Sprintf("adding a job to %q", e.Topic), errTooOld)
+	}
+	m := messaging.Message{Topic: e.Topic}
+	l, err := b.configureTopic(ctx, has, &m)
+	if err != nil {
+		return "", err
+	}
+	fields := redisconn.Args(e.Fields)
+	key, _ := layout{key: fieldKey}.keyOf(fields)
+	fields = l.withKey(fields, key)
+
+	if when := e.timing(); when != nil {
+		id = e.ID
+		err = b.Failure(b.client.Do(ctx, slices.Concat([]any{"XQ.SCHEDULE", e.Topic, e.ID}, when, []any{"*"}, fields)...).Err())
+	} else {
+		add := addCommand(e.Topic, cmp.Or(e.Producer, producer(e.ID)), e.ID, fields, l.addOptions()...)
+		id, err = b.addOne(ctx, e.Topic, l, add)
+	}
+	switch {
+	case err == nil:
+		return id, nil
+	case e.recurs(): // sending it again is always safe
+	case e.Delay > 0: // NX recognizes it until it is due
+		err = markUncertain(err, e.Delay)
+	default:
+		err = markUncertain(err, b.window())
+	}
+	return "", b.explain(ctx, err, slices.Values([][]any{fields}))
+}
+
+func (e *Entry) recurs() bool { return e.Cron != "" || e.Every != 0 }
+
+// timing returns the options of XQ.SCHEDULE, or nil if the entry is not scheduled.
+func (e *Entry) timing() []any {
+	switch {
+	case e.Every != 0 && e.Delay > 0:
+		return []any{"IN", millis(e.Delay), "EVERY", e.Every.Milliseconds(), "KEEPDUE"}
+	case e.recurs():
+		return timingOptions(messaging.Timing{Cron: e.Cron, Zone: e.Zone, Every: e.Every})
+	case e.Delay > 0:
+		return []any{"NX", "IN", millis(e.Delay)}
+	}
+	return nil
+}
