@@ -1,0 +1,145 @@
+package jobs
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/millrace"
+)
+
+// The fields of a job, and the IDMP producer of the IDs that programs choose.
+const (
+	fieldType     = "type"
+	fieldData     = "data"
+	fieldKey      = messaging.KeyField
+	fieldUnique   = "unique"
+	fieldPriority = "priority"
+
+	sharedProducer = "jobs"
+	maxPriority    = 255
+)
+
+// Options are the options of one job.
+type Options struct {
+	// ID makes it safe to repeat an Add: the queue drops a job of any type whose ID it has seen within its
+	// deduplication window, by default 100 s. The ID of a delayed job is remembered until the job is due.
+	// A recurring job needs an ID, as the name of its schedule.
+	ID    string
+	Delay time.Duration // with Every, the time until the first job
+
+	// Cron or Every adds the job repeatedly, until Queue.Abort. A program can make the call at each start:
+	// that replaces the data, and keeps the due time unless the rule has changed.
+	Cron     string        // five fields such as "0 9 * * mon-fri", or a descriptor such as "@daily"
+	TimeZone string        // of Cron, such as "Europe/Berlin"; default UTC
+	Every    time.Duration // at least a second
+
+	// Key runs the job after the earlier ones with that key have finished, whatever their types.
+	Key string
+	// Priority is from 0 to 255, and the highest runs first. It needs Queue.Prioritized.
+	Priority int
+	// Unique adds no job while one of the same type and value waits for its first attempt. Add then
+	// returns the ID of that job, which keeps its data. It needs Millrace 0.7.
+	Unique string
+}
+
+// Add adds a job, with at most one Options, and returns its ID. The job is then on disk, and in a cluster
+// on a quorum. Add retries through an outage until the deadline of ctx, or else for 30 s. If the error
+// wraps messaging.ErrUnconfirmed, the job may have been added; after any other error it was not.
+func (t Type[In, Out]) Add(ctx context.Context, q *Queue, data In, options ...Options) (id string, err error) {
+	id, err = q.add(ctx, t.Name, data, options)
+	if err != nil {
+		return "", fmt.Errorf("add %s job to %q: %w", t.Name, q.name, err)
+	}
+	return id, nil
+}
+
+func (q *Queue) add(ctx context.Context, name string, data any, options []Options) (id string, err error) {
+	var o Options
+	if len(options) > 1 {
+		return "", messaging.Permanent(errors.New("pass one Options, not several"))
+	}
+	if len(options) == 1 {
+		o = options[0]
+	}
+	e, err := q.entry(name, data, &o)
+	if err != nil {
+		return "", messaging.Permanent(err)
+	}
+	due := time.Now().Add(o.Delay)
+	mayBeStored := false
+	err = messaging.Try(ctx, 0, func(ctx context.Context) (err error) {
+		if err := q.prepare(ctx, &o); err != nil {
+			return err
+		}
+		if o.Delay > 0 {
+			e.Delay = max(time.Until(due), time.Millisecond)
+		}
+		id, err = q.broker.AddEntry(ctx, e)
+		_, uncertain := errors.AsType[*messaging.UncertainError](err)
+		mayBeStored = mayBeStored || uncertain
+		return err
+	})
+	if err != nil && (mayBeStored || messaging.Classify(err) != messaging.Hopeless) {
+		return "", fmt.Errorf("%w: %w", messaging.ErrUnconfirmed, err)
+	}
+	return id, err
+}
+
+// entry returns the entry for a job, without its delay.
+func (q *Queue) entry(name string, data any, o *Options) (millrace.Entry, error) {
+	encoded, err := json.Marshal(data)
+	if err := errors.Join(checkName(name), o.check(q.Prioritized), err); err != nil {
+		return millrace.Entry{}, err
+	}
+	e := millrace.Entry{
+		Topic: q.name, Fields: []string{fieldType, name, fieldData, string(encoded)},
+		ID: o.ID, Producer: sharedProducer, Every: o.Every, Cron: o.Cron, Zone: o.TimeZone,
+	}
+	if o.ID == "" { // under other producers, so that these IDs do not displace the program's
+		e.ID, e.Producer = rand.Text(), ""
+	}
+	if o.Key != "" {
+		e.Fields = append(e.Fields, fieldKey, o.Key)
+	}
+	if o.Unique != "" {
+		e.Fields = append(e.Fields, fieldUnique, name+" "+o.Unique)
+	}
+	if o.Priority != 0 {
+		e.Fields = append(e.Fields, fieldPriority, strconv.Itoa(o.Priority))
+	}
+	return e, nil
+}
+
+func (o *Options) check(prioritized bool) error {
+	recurs := o.Cron != "" || o.Every != 0
+	switch {
+	case o.Cron != "" && (o.Every != 0 || o.Delay > 0):
+		return errors.New("the option Cron cannot be combined with Every or Delay")
+	case o.Cron == "" && o.TimeZone != "":
+		return errors.New("the option TimeZone needs Cron")
+	case o.Every != 0 && o.Every < time.Second:
+		return fmt.Errorf("the option Every is %v; the minimum is a second", o.Every)
+	case recurs && o.ID == "":
+		return errors.New("a recurring job needs the option ID, so that each start does not add another schedule")
+	case o.Priority < 0 || o.Priority > maxPriority:
+		return fmt.Errorf("the option Priority is %d; the range is 0 to %d", o.Priority, maxPriority)
+	case o.Priority != 0 && !prioritized:
+		return unsupported("Priority needs a queue that is Prioritized")
+	case o.Key != "" && prioritized:
+		return unsupported("a queue that is Prioritized cannot keep the order of a Key")
+	case o.Unique != "" && o.Delay > 0 && !recurs:
+		return unsupported("the server does not check Unique for a job with a Delay; use ID to add it once")
+	}
+	return nil
+}
+
+// unsupported returns the error for an option that the server would not honor.
+func unsupported(format string, args ...any) error {
+	return messaging.Permanent(fmt.Errorf("%w: %s", errors.ErrUnsupported, fmt.Sprintf(format, args...)))
+}

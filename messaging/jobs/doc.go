@@ -1,0 +1,26 @@
+// Package jobs runs typed background jobs on Millrace, with retries, delays, cron schedules,
+// uniqueness and results. See docs/build/go.md for an introduction, and docs/reference/typed-jobs.md.
+//
+// A Type names a kind of job, its data and its result. A Queue holds jobs of any number of types, and
+// Worker runs them with a messaging.Consumer. A handler controls retries with messaging.Permanent,
+// messaging.Unavailable and messaging.RetryAfter, and reports progress with messaging.SetProgress.
+//
+// A job is a stream entry in the format that the Node.js and Python packages share:
+//
+//	type      the Name of its Type
+//	data      JSON
+//	key       optional; jobs with the same key run in order
+//	unique    optional; the type, a space, and Options.Unique
+//	priority  optional; 1 to 255
+//
+// Results are JSON too. The consumer group is "workers", and the IDMP producer of Options.ID is "jobs".
+//
+// Invariants:
+//
+//  1. An option that the server would not honor is rejected, and the job is not added.
+//  2. A job of a type that a worker does not know uses none of its attempts there.
+//  3. A worker changes only the settings that it names, unless its group is new. It never lowers the
+//     group's limit of attempts.
+//
+// It imports messaging, messaging/millrace, errcode, queueopts and xqreply.
+package jobs

@@ -1,0 +1,132 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/messaging/millrace"
+)
+
+// This file makes sure that the server will honor a job's Key, Priority and Unique.
+
+// viewLife is how long a view is used. Reading one for each job would double the round trips.
+const viewLife = time.Second
+
+// view is a reply of XQ.INFO for the queue.
+type view struct {
+	xqreply.Info
+	err error
+	at  time.Time
+}
+
+// prepare rejects the options that the queue's settings defeat, and sets UNIQUEBY if it is needed.
+func (q *Queue) prepare(ctx context.Context, o *Options) error {
+	if o.Key == "" && o.Priority == 0 && o.Unique == "" {
+		return nil
+	}
+	v := q.recentView(ctx)
+	if q.check(v, o) == nil && !v.lacksIndex(o) {
+		return nil
+	}
+	v = q.readView(ctx) // an operator may just have acted
+	if err := q.check(v, o); err != nil || !v.lacksIndex(o) {
+		return err
+	}
+	return q.broker.Configure(ctx, q.name, millrace.TopicSettings{UniqueBy: fieldUnique})
+}
+
+// recentView lets one caller at a time replace an old view. XQ.INFO needs every shard, so the others
+// must not wait for it.
+func (q *Queue) recentView(ctx context.Context) *view {
+	v := q.view.Load()
+	if v == nil {
+		return q.readView(ctx)
+	}
+	if time.Since(v.at) < viewLife || !q.refreshing.CompareAndSwap(false, true) {
+		return v
+	}
+	defer q.refreshing.Store(false)
+	ctx, cancel := context.WithTimeout(ctx, viewLife)
+	defer cancel()
+	return q.readView(ctx)
+}
+
+func (q *Queue) readView(ctx context.Context) *view {
+	reply, err := q.broker.Client().Do(ctx, "XQ.INFO", q.name).Result()
+	v := &view{Info: xqreply.InfoOf(reply), err: err, at: time.Now()}
+	if errcode.Is(err, errcode.NoSuchKey) {
+		v.err = nil
+		v.Layout = xqreply.Layout{Shards: q.broker.Shards, Key: fieldKey} // as the broker will create it
+	}
+	q.view.Store(v)
+	return v
+}
+
+// check returns an error if the server would ignore an option. Only Unique needs a view.
+func (q *Queue) check(v *view, o *Options) error {
+	switch {
+	case o.Unique == "":
+		return v.checkOrder(o)
+	case errcode.Is(v.err, errcode.UnknownCommand):
+		return unsupported("Unique needs Millrace 0.7")
+	case v.err != nil:
+		return q.broker.Failure(v.err)
+	}
+	return cmp.Or(v.checkOrder(o), v.checkUnique())
+}
+
+func (v *view) checkOrder(o *Options) error {
+	option, needs := "Key", "ORDERBY "+fieldKey
+	switch {
+	case o.Priority != 0:
+		option, needs = "Priority", "PRIORITYBY "+fieldPriority
+	case o.Key == "":
+		return nil
+	case v.Layout.Shards > 0 && v.Layout.Key == "":
+		return unsupported("the topic is sharded without a KEY, so it cannot keep the order of a Key")
+	case v.Layout.Shards > 0:
+		needs = "ORDERBY " + v.Layout.Key
+	}
+	group, _ := v.Group(Group)
+	switch has := queueopts.Sorting(group.Settings); {
+	case has == "" && group.Consumers > 0: // a group without workers is yet to get its settings
+		return unsupported("%s needs %s in the group %q, whose workers have not set it", option, needs, Group)
+	case has != "" && has != needs:
+		return unsupported("%s needs %s in the group %q, which has %s", option, needs, Group, has)
+	}
+	return nil
+}
+
+func (v *view) checkUnique() error {
+	if v.Layout.Shards > 0 {
+		return unsupported("Unique needs a plain stream, not a sharded topic")
+	}
+	for _, index := range []string{"UNIQUEBY", "COMPACTBY"} {
+		field, isSet := queueopts.Get(v.Settings, index)
+		isOurs := index == "UNIQUEBY" && slices.Equal(field, []string{fieldUnique})
+		if isSet && !isOurs {
+			return unsupported("Unique needs the stream's only index, which is %s %s", index, field[0])
+		}
+	}
+	for _, group := range v.Groups {
+		for _, setting := range queueopts.Split(group.Settings) {
+			if setting[0] == "FILTER" && setting[1] != fieldUnique {
+				return unsupported("Unique has no effect while the group %q filters on %q", group.Name, setting[1])
+			}
+		}
+	}
+	return nil
+}
+
+func (v *view) lacksIndex(o *Options) bool {
+	if o.Unique == "" {
+		return false
+	}
+	_, has := queueopts.Get(v.Settings, "UNIQUEBY")
+	return !has
+}

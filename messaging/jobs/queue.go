@@ -1,0 +1,70 @@
+package jobs
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/millrace"
+)
+
+// Group is the consumer group of typed jobs, which is also the default of the Node.js and Python packages.
+const Group = "workers"
+
+// Queue is a stream or a sharded topic with typed jobs. Its methods are safe for concurrent use, and
+// retry through outages. It needs Millrace 0.6.
+type Queue struct {
+	// Prioritized makes the queue run the jobs with the highest Options.Priority first. Otherwise it keeps
+	// the order of each Options.Key; it cannot do both. Set it before first use, in producers and workers.
+	Prioritized bool
+
+	broker     *millrace.Broker
+	name       string
+	status     messaging.Queue
+	ownsBroker bool
+
+	view       atomic.Pointer[view]
+	refreshing atomic.Bool // a caller is reading a new view
+}
+
+// Open returns the queue with a name, on the server at a URL for millrace.Open. It connects lazily.
+func Open(url, name string) (*Queue, error) {
+	b, err := millrace.Open(url)
+	if err != nil {
+		return nil, err
+	}
+	q := NewQueue(b, name)
+	q.ownsBroker = true
+	return q, nil
+}
+
+// NewQueue returns the queue with a name, on a broker that it may share with others.
+func NewQueue(b *millrace.Broker, name string) *Queue {
+	// This exempts the queue from the broker's deprecated fields. Without settings, it cannot fail.
+	_ = b.Configure(context.Background(), name, millrace.TopicSettings{})
+	return &Queue{broker: b, name: name, status: messaging.Queue{Broker: b, Topic: name, Group: Group}}
+}
+
+// Broker returns the queue's broker, for example to configure its retention.
+func (q *Queue) Broker() *millrace.Broker { return q.broker }
+
+// Close closes the connections if the queue is from Open.
+func (q *Queue) Close() error {
+	if !q.ownsBroker {
+		return nil
+	}
+	return q.broker.Close()
+}
+
+// Job returns the status of a job, with its progress and its last error.
+func (q *Queue) Job(ctx context.Context, id string) (messaging.Job, error) {
+	return q.status.Job(ctx, id)
+}
+
+// Abort cancels a delayed, waiting or running job, or ends a recurring one, and reports whether it did.
+func (q *Queue) Abort(ctx context.Context, id string) (aborted bool, err error) {
+	return q.status.Abort(ctx, id)
+}
+
+// Counts returns the number of jobs in each state.
+func (q *Queue) Counts(ctx context.Context) (messaging.Counts, error) { return q.status.Counts(ctx) }

@@ -1,0 +1,149 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/millrace-io/millrace/messaging"
+)
+
+// The defaults of Type.Retry, and of a new group.
+const (
+	defaultAttempts   = 25
+	defaultMinBackoff = 2 * time.Second
+	defaultMaxBackoff = 2 * time.Hour
+	defaultKeep       = 24 * time.Hour
+
+	defaultConcurrency = 16
+)
+
+// The range of the delay with which a job of an unknown type is returned. It grows with the job's age,
+// so that a backlog which no worker knows does not keep them busy.
+const (
+	minUnknownDelay = 2 * time.Second
+	maxUnknownDelay = 5 * time.Minute
+)
+
+// Runner is a worker for the jobs of a queue. Set its fields before Run.
+type Runner struct {
+	Concurrency int // maximum concurrent handlers; default 16
+	// Prefetch is the most jobs that the worker holds; default Concurrency, so that no job waits behind
+	// a slow one. More is faster for jobs that take less than a millisecond.
+	Prefetch int
+	// Middleware wraps every handler; the first is the outermost. A job's type is its header "type".
+	Middleware []messaging.Middleware
+	Logger     *slog.Logger  // default slog.Default
+	Drain      time.Duration // how long shutdown waits for running handlers; default 25 s
+
+	// Lease is the time after which the jobs of a killed worker are redelivered, and History is how long
+	// finished jobs and their results are kept. 0 keeps the group's setting; a new one gets 30 s and a day.
+	Lease, History time.Duration
+
+	queue    *Queue
+	handlers []Handler
+}
+
+// Worker returns a worker that runs the jobs of a queue with these handlers.
+func Worker(q *Queue, handlers ...Handler) *Runner { return &Runner{queue: q, handlers: handlers} }
+
+// Run processes jobs until ctx is done, then waits for the running handlers and returns nil. It returns
+// earlier only for errors that an operator must fix, as messaging.Consumer.Run does.
+func (r *Runner) Run(ctx context.Context) error {
+	types, err := r.types()
+	if err != nil {
+		return err
+	}
+	logger := cmp.Or(r.Logger, slog.Default())
+	concurrency := cmp.Or(r.Concurrency, defaultConcurrency)
+	c := messaging.Consumer{
+		Broker: r.queue.broker, Topics: []string{r.queue.name}, Group: Group,
+		Handler: types.handle, Policy: types.policy, Classify: messaging.ClassifyMarked,
+		Retry:       messaging.Retry{Attempts: types.mostAttempts(), Min: defaultMinBackoff, Max: defaultMaxBackoff},
+		Concurrency: concurrency, Prefetch: cmp.Or(r.Prefetch, concurrency), Drain: r.Drain, Logger: logger,
+		Lease: r.Lease, History: r.History, Defaults: &messaging.GroupDefaults{History: defaultKeep, Retention: defaultKeep},
+	}
+	c.OnRetry = func(m messaging.Message, err error) {
+		logger.Warn("job will be retried", "queue", m.Topic, "type", typeOf(&m), "id", m.ID, "attempt", m.Attempt, "err", err)
+	}
+	if r.queue.Prioritized {
+		c.Rules.PriorityBy = fieldPriority
+	}
+	return c.Run(ctx)
+}
+
+// handlers holds the Handler of each type, with its middleware and its number of attempts.
+type handlers map[string]Handler
+
+func (r *Runner) types() (handlers, error) {
+	if len(r.handlers) == 0 {
+		return nil, errors.New("the worker has no handlers")
+	}
+	types := handlers{}
+	for _, h := range r.handlers {
+		if err := checkName(h.name); err != nil {
+			return nil, err
+		}
+		if _, twice := types[h.name]; twice {
+			return nil, fmt.Errorf("the worker has two handlers for the job type %q", h.name)
+		}
+		h.policy.Retry.Attempts = cmp.Or(h.policy.Retry.Attempts, defaultAttempts)
+		h.handle = messaging.Chain(h.handle, r.Middleware...)
+		types[h.name] = h
+	}
+	return types, nil
+}
+
+// mostAttempts returns the largest number of attempts of any type, or -1 if one has no limit.
+func (hs handlers) mostAttempts() (most int) {
+	for _, h := range hs {
+		if h.policy.Retry.Attempts < 0 {
+			return -1
+		}
+		most = max(most, h.policy.Retry.Attempts)
+	}
+	return most
+}
+
+func (hs handlers) policy(m messaging.Message) messaging.Policy {
+	if h, known := hs[typeOf(&m)]; known {
+		return h.policy
+	}
+	return messaging.Policy{Retry: messaging.Retry{Attempts: -1}} // the limit is known only to its own workers
+}
+
+func (hs handlers) handle(ctx context.Context, m messaging.Message) error {
+	name := typeOf(&m)
+	h, known := hs[name]
+	switch {
+	case name == "":
+		return messaging.Permanent(errors.New("not a typed job: it needs the fields type and data"))
+	case !known:
+		delay := min(max(time.Since(m.Time)/4, minUnknownDelay), maxUnknownDelay)
+		return messaging.RetryAfter(messaging.Unavailable(fmt.Errorf("this worker has no handler for the job type %q", name)), delay)
+	}
+	info := Info{ID: messaging.JobID(ctx), Type: name, Key: m.Key, Attempt: m.Attempt}
+	return h.handle(context.WithValue(ctx, infoKey{}, info), m)
+}
+
+// typeOf returns the type of a job. An entry without the field data has no headers, and so no type.
+func typeOf(m *messaging.Message) string { return m.Headers[fieldType] }
+
+// Info describes the job that a handler is running.
+type Info struct {
+	ID      string // the same in every attempt; for a delayed or recurring job, not the ID that Add returns
+	Type    string
+	Key     string
+	Attempt int // from 1
+}
+
+type infoKey struct{}
+
+// Current returns the job of a handler's context. Outside a handler, it returns the zero value.
+func Current(ctx context.Context) Info {
+	info, _ := ctx.Value(infoKey{}).(Info)
+	return info
+}
