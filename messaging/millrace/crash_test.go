@@ -81,6 +81,9 @@ func TestMessagesSurviveCrashesOfWorkersAndServer(t *testing.T) {
 			if rand.IntN(10) == 0 {
 				return errors.New("no")
 			}
+			if rand.IntN(30) == 0 { // this retry waits in the server
+				return messaging.RetryAfter(errors.New("later"), time.Second)
+			}
 			i, _ := strconv.Atoi(string(m.Value))
 			mu.Lock()
 			defer mu.Unlock()

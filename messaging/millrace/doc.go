@@ -11,5 +11,11 @@
 // A topic can also be sharded (XQ.TOPIC, or Broker.Shards). The package detects that with XQ.LAYOUT. The topic's KEY then determines the
 // order. If KEY is a field other than key, that field and Message.Key are each other's default. A topic without a KEY keeps no order.
 //
+// Invariants:
+//
+//  1. A retry is postponed to the server only if it keeps its order, its limits and its count of attempts.
+//  2. Adds that share a round trip succeed, fail and are cancelled independently.
+//  3. The Broker's deprecated fields never apply to a topic that was passed to Configure.
+//
 // It imports messaging, errcode and xqreply.
 package millrace
