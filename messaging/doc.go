@@ -1,6 +1,6 @@
 // Package messaging is a Go client library for Millrace and, with the same API, for other messaging systems. A Consumer is a complete
 // worker, with a consumer group, concurrent handlers, per-key ordering, retries, dead letters and graceful shutdown. A Producer
-// publishes without duplicates. See docs/build/go.md for an introduction to both.
+// publishes without duplicates. See docs/build/go.md for an introduction to both. Package messaging/jobs builds typed jobs on them.
 //
 // Each system has its own provider package, which implements Broker and passes the conformance suite in messaging/brokertest.
 //
