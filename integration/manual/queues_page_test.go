@@ -3,12 +3,14 @@ package manual
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -54,19 +56,36 @@ import "github.com/millrace-io/millrace/messaging"
 import "github.com/millrace-io/millrace/messaging/millrace"
 `
 
-// The first Go worker on each page of the manual processes its job.
+const goPage = "../../docs/build/go.md"
+
+func TestTypedJobsOfThePageRun(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "it compiles a program")
+	t.Parallel()
+	p := node.NewServer(t, t.TempDir())
+	service := node.RunCode(t, node.CodeOn(t, goPage, "go", "127.0.0.1:6379", p.Addr))
+	var lines []string
+	for range 2 {
+		lines = append(lines, must.Get(service.ReadString('\n'))(t))
+	}
+	slices.Sort(lines)
+	if want := []string{"reindex 7\n", "sent to eve\n"}; !slices.Equal(lines, want) {
+		t.Errorf("the service prints %q, want %q", lines, want)
+	}
+}
+
+// The Consumer on each page of the manual processes its job.
 func TestWorkerOfThePageRuns(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
 	for path, job := range map[string][]any{
-		node.QueuesPage:          {"XADD", "jobs", "*", "task", "mail", "to", "ann"},
-		"../../docs/build/go.md": {"XADD", "jobs", "*", "Task", "mail", "To", "ann"},
+		node.QueuesPage: {"XADD", "jobs", "*", "task", "mail", "to", "ann"},
+		goPage:          {"XADD", "jobs", "*", "Task", "mail", "To", "ann"},
 	} {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			node.OnStreamAndTopic(t, func(t *testing.T, p *node.Server, _ string) {
-				code := node.CodeOn(t, path, "go", "127.0.0.1:6379", p.Addr)
-				if path == node.QueuesPage {
-					code = workerImports + "func main() {\n" + code + "}\n"
+				code := workerImports + "func main() {\n" + node.CodeOn(t, path, "go", "127.0.0.1:6379", p.Addr) + "}\n"
+				if path == goPage {
+					code = node.CodeBelow(t, path, "## Producers and consumers", "go", "127.0.0.1:6379", p.Addr)
 				}
 				worker := node.RunCode(t, code)
 				c := p.Client()

@@ -39,11 +39,18 @@ var EntryID = regexp.MustCompile(`\b\d{13}-\d+\b`)
 // CodeOn returns the first code block in a language on a page, with the server address in it replaced by a node's address.
 func CodeOn(t *testing.T, path, language, named, address string) string {
 	t.Helper()
+	return CodeBelow(t, path, "", language, named, address)
+}
+
+// CodeBelow is like CodeOn, for the first code after a heading.
+func CodeBelow(t *testing.T, path, heading, language, named, address string) string {
+	t.Helper()
 	page, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, code, _ := strings.Cut(string(page), "```"+language+"\n")
+	_, code, _ := strings.Cut(string(page), heading)
+	_, code, _ = strings.Cut(code, "```"+language+"\n")
 	code, _, found := strings.Cut(code, "```")
 	if !found || !strings.Contains(code, named) {
 		t.Fatalf("%s has no code in %s for %s", path, language, named)

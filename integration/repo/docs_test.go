@@ -61,7 +61,7 @@ func TestCodeNamesPagesThatAreThere(t *testing.T) {
 	}
 }
 
-// The code on the pages about patterns is that of examples, which run as tests. A whole program there is the file of an Example, but
+// The code on the pages about patterns, and the test of typed jobs, is that of examples, which run as tests. A whole program there is the file of an Example, but
 // for the address of the server.
 func TestCodeOfPatternsIsTested(t *testing.T) {
 	t.Chdir(root)
@@ -73,6 +73,9 @@ func TestCodeOfPatternsIsTested(t *testing.T) {
 		examples.WriteString(output.ReplaceAllString(plain(textOf(t, "messaging/"+file)), ""))
 	}
 	pages := textOf(t, "docs/build/patterns.md") + textOf(t, "docs/reference/patterns.md")
+	_, jobTest, _ := strings.Cut(textOf(t, "docs/build/go.md"), "### Testing\n")
+	jobTest, _, _ = strings.Cut(jobTest, "\n## ")
+	pages += jobTest
 	parts := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(pages, -1)
 	if len(parts) == 0 {
 		t.Error("the page has no code")

@@ -67,7 +67,7 @@ func TestQueueSettingsPageNamesOptionsThatExist(t *testing.T) {
 	}{
 		{nodeColumn, `(?m)^  NAME\?: `, []string{"clients/node/src/settings.ts"}},
 		{pythonColumn, `(?m)^ +NAME: `, []string{"clients/python/src/millrace/_worker.py", "clients/python/src/millrace/_settings.py"}},
-		{goColumn, `(?m)^\t(\w+, )*NAME[, ]`, []string{"messaging/consumer.go", "messaging/rules.go", "messaging/millrace/broker.go"}},
+		{goColumn, `(?m)^\t(\w+, )*NAME[, ]`, []string{"messaging/consumer.go", "messaging/policy.go", "messaging/rules.go", "messaging/millrace/topic.go"}},
 	} {
 		var text strings.Builder
 		for _, file := range library.files {
