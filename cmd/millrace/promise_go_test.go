@@ -23,7 +23,7 @@ const module = "github.com/millrace-io/millrace/"
 // importable are the packages that other programs may import. All others are internal.
 var importable = []string{
 	"server", "server/config", "streams", "groups", "resp/wire", "rdb", "glob", "storage/vfs",
-	"messaging", "messaging/brokertest", "messaging/eventstore", "messaging/kafka", "messaging/memory", "messaging/middleware", "messaging/millrace",
+	"messaging", "messaging/brokertest", "messaging/eventstore", "messaging/jobs", "messaging/kafka", "messaging/memory", "messaging/middleware", "messaging/millrace",
 	"messaging/millracetest", "messaging/nats", "messaging/outbox", "messaging/pipeline", "messaging/rabbitmq", "messaging/request", "messaging/saga",
 	"messaging/telemetry",
 }
