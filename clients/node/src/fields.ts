@@ -58,7 +58,7 @@ function encodeValue(what: string, value: unknown): string | Buffer {
 }
 
 /** Rejects the objects whose content JSON omits, such as a Set or a Promise. */
-function rejectOpaque(key: string, value: unknown): unknown {
+export function rejectOpaque(key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     return value
   }

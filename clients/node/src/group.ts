@@ -3,17 +3,13 @@ import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, needingUpgrade, 
 import type { Lease } from './job.js'
 import { type Command, field } from './resp.js'
 import { type GroupSettings, groupWords, retentionWords } from './settings.js'
+import { parseSettings } from './status.js'
 
 const DEFAULT_ACK_WAIT = 30_000
 const DEFAULT_CONSUMER_IDLE = 3_600_000
 
 /** A group that does not exist. The server checks permissions and settings before it reports that. */
 const MISSING_GROUP = 'millrace-settings-check'
-
-/** The number of values after a setting's name in XQ.INFO, where it is not 1. */
-const VALUES: Record<string, number> = {
-  EXCLUSIVE: 0, PERSHARD: 0, BACKOFF: 2, DEADLETTER: 2, FILTER: 2, RATE: 2, KEYRATE: 2,
-}
 
 /** Creates and configures a consumer group, and follows the settings that concern a worker. */
 export class Group {
@@ -150,12 +146,7 @@ export class Group {
   async #info(connection: Connection) {
     const reply = await connection.send<unknown[]>(['XQ.INFO', this.stream, this.name])
     const [group] = field(reply, 'groups') as unknown[][]
-    const words = field(group, 'settings') as (Buffer | number)[]
-    const settings = new Map<string, Buffer[]>()
-    while (words.length > 0) {
-      const name = String(words.shift())
-      settings.set(name, words.splice(0, VALUES[name] ?? 1) as Buffer[])
-    }
+    const settings = new Map(parseSettings(group))
     const used = field(group, 'deliveries') !== 0 || field(group, 'pending') !== 0
     return { settings, used }
   }

@@ -6,4 +6,7 @@ export type { Job } from './job.js'
 export { type AddManyOptions, type AddOptions, Queue, type QueueOptions, type ResultOptions } from './queue.js'
 export type { GroupSettings, Retention } from './settings.js'
 export { type Counts, JobFailedError, type JobState, type JobStatus } from './status.js'
+export {
+  addTypedJob, encodeResult, parseTypedJob, ResultDroppedError, type TypedAddOptions, type TypedJob, typedResult,
+} from './typed.js'
 export { type Handler, Worker, type WorkerOptions } from './worker.js'

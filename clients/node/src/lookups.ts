@@ -18,9 +18,9 @@ const ACTIVE = ['waiting', 'running', 'retrying']
 
 /** Reads the states of jobs and waits for results, on other connections than those that add jobs. */
 export class Lookups {
+  readonly caller: Caller
   readonly #stream: string
   readonly #group: string
-  readonly #caller: Caller
   readonly #blocking: Connection[]
   readonly #free: Connection[]
   readonly #pace = new Pace()
@@ -32,18 +32,18 @@ export class Lookups {
   constructor(stream: string, group: string, options: ConnectionOptions) {
     this.#stream = stream
     this.#group = group
-    this.#caller = new Caller(stream, new Connection(options))
+    this.caller = new Caller(stream, new Connection(options))
     this.#blocking = Array.from({ length: BLOCKING }, () => new Connection(options))
     this.#free = [...this.#blocking]
   }
 
   async counts(): Promise<Counts> {
-    const reply = await this.#caller.read<unknown[]>(['XQ.INFO', this.#stream]).catch(ignoreMissing)
+    const reply = await this.caller.read<unknown[]>(['XQ.INFO', this.#stream]).catch(ignoreMissing)
     return parseCounts(reply ?? [], this.#group)
   }
 
   async job(id: string): Promise<JobStatus> {
-    const { reply } = await this.#caller.call({ send: () => this.#find(id) })
+    const { reply } = await this.caller.call({ send: () => this.#find(id) })
     return reply ?? parseStatus([])
   }
 
@@ -71,7 +71,7 @@ export class Lookups {
   close(error: Error): void {
     this.#waits.forEach(wait => wait.abort(error))
     this.#blocking.forEach(connection => connection.close())
-    this.#caller.connection.close()
+    this.caller.connection.close()
   }
 
   #follow(signal: AbortSignal, wait: AbortController): () => void {
@@ -173,7 +173,7 @@ export class Lookups {
   }
 
   /** Returns undefined until a worker has set up the group. */
-  async #ask(words: string[], connection = this.#caller.connection): Promise<JobStatus | undefined> {
+  async #ask(words: string[], connection = this.caller.connection): Promise<JobStatus | undefined> {
     try {
       return parseStatus(await connection.send(['XQ.JOB', this.#stream, this.#group, ...words]))
     } catch (error) {

@@ -7,6 +7,7 @@ import { encodeFields } from './fields.js'
 import type { Ticket } from './link.js'
 import { Lookups } from './lookups.js'
 import { check, checkDuration, checkFlag, checkKeys, checkName, checkTimeout } from './options.js'
+import { Preflight, preflights } from './preflight.js'
 import type { Command } from './resp.js'
 import { type Counts, isEntryId, type JobStatus } from './status.js'
 import { Telemetry } from './telemetry.js'
@@ -74,8 +75,10 @@ export class Queue {
     this.name = checkName('the name of the queue', name)
     this.#connection = new Connection(options)
     this.#caller = new Caller(name, this.#connection)
-    this.#lookups = new Lookups(name, checkName('group', options.group ?? 'workers'), options)
+    const group = checkName('group', options.group ?? 'workers')
+    this.#lookups = new Lookups(name, group, options)
     this.#telemetry = Telemetry.ifEnabled(options.telemetry, name)
+    preflights.set(this, new Preflight(this.#lookups.caller, group, start => this.#track(start)))
   }
 
   /**

@@ -97,3 +97,19 @@ export function parseCounts(reply: unknown[], groupName: string): Counts {
   const waiting = group ? count('lag') + count('pending') - running - retrying - parked : count('length', reply)
   return { waiting, running, retrying, parked, scheduled: count('scheduled', reply), dead: count('dead'), done: count('acked') }
 }
+
+/** The number of values after a setting's name in XQ.INFO, where it is not 1. */
+const VALUES: Record<string, number> = {
+  ACKED: 0, EXCLUSIVE: 0, PERSHARD: 0, BACKOFF: 2, DEADLETTER: 2, FILTER: 2, RATE: 2, KEYRATE: 2,
+}
+
+/** Returns the settings of a stream or a group in XQ.INFO. FILTER can repeat. */
+export function parseSettings(reply: unknown[]): [name: string, values: Buffer[]][] {
+  const words = [...(field(reply, 'settings') ?? []) as Buffer[]]
+  const settings: [string, Buffer[]][] = []
+  while (words.length > 0) {
+    const name = String(words.shift())
+    settings.push([name, words.splice(0, VALUES[name] ?? 1)])
+  }
+  return settings
+}

@@ -1,0 +1,163 @@
+// Typed jobs: the format of the Go package messaging/jobs.
+import { CALL_TIMEOUT } from './caller.js'
+import { PermanentError, textOf, toError } from './errors.js'
+import type { Job } from './job.js'
+import { parseExact, stringifyExact } from './json.js'
+import { check, checkKeys, checkName, checkTimeout } from './options.js'
+import { preflights } from './preflight.js'
+import type { AddOptions, Queue, ResultOptions } from './queue.js'
+import { JobFailedError, type JobStatus } from './status.js'
+import { now } from './time.js'
+
+const TYPE = /^[^\p{White_Space}\p{Cc}]+$/u
+const MAX_PRIORITY = 255
+
+export interface TypedAddOptions extends AddOptions {
+  /** Jobs with the same key run one at a time, in order. The workers need `orderBy: 'key'`. */
+  key?: string
+  /**
+   * Adds no job while another of the same type with this value waits, and returns the ID of that
+   * job. It needs a stream, and cannot be combined with a `delay`, unless the job recurs.
+   */
+  unique?: string
+  /** From 0 to 255; higher priorities run first. The workers need `priorityBy: 'priority'`. */
+  priority?: number
+}
+
+/** The content of a typed job. */
+export interface TypedJob<Data = unknown> {
+  type: string
+  /** An integer beyond `Number.MAX_SAFE_INTEGER` is a bigint. */
+  data: Data
+  key?: string
+  priority?: number
+}
+
+/** The awaited job is done, but its result could not be stored, usually because it was too large. */
+export class ResultDroppedError extends Error {
+  override name = 'ResultDroppedError'
+
+  constructor(message: string, readonly job: JobStatus) {
+    super(message)
+  }
+}
+
+/**
+ * Adds a job of a type with `queue.add`, and returns its entry ID, or the name of its schedule.
+ * `data` is any JSON value, and can contain bigints. Rejects options that the queue cannot honor.
+ */
+export async function addTypedJob(queue: Queue, type: string, data: unknown, options: TypedAddOptions = {}): Promise<string> {
+  checkKeys('addTypedJob', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout', 'key', 'unique', 'priority'])
+  const { key, unique, priority, ...addOptions } = options
+  const fields = encodeJob(type, data, options)
+  if (key === undefined && unique === undefined && priority === undefined) {
+    return queue.add(fields, addOptions)
+  }
+  const preflight = preflights.get(queue)
+  if (!preflight) {
+    throw new TypeError('key, unique and priority need an instance of Queue or of a subclass')
+  }
+  const timeout = checkTimeout(options.timeout ?? CALL_TIMEOUT)
+  const deadline = now() + timeout
+  const keyField = await preflight.run({ key, unique, priority }, timeout)
+  const left = Math.max(Math.ceil(deadline - now()), 1)
+  return queue.add(key === undefined ? fields : { ...fields, [keyField]: key }, { ...addOptions, timeout: left })
+}
+
+function encodeJob(type: string, data: unknown, { key, unique, priority, delay, every }: TypedAddOptions): object {
+  check(isType(type), 'the type', 'a non-empty string without whitespace or control characters', type)
+  const fields: Record<string, string> = { type, data: stringifyExact('the data', data) }
+  if (key !== undefined) {
+    fields.key = checkName('key', key)
+  }
+  if (unique !== undefined) {
+    if (delay && every === undefined) {
+      throw new TypeError('unique cannot have a delay: the server does not check delayed jobs; use id instead')
+    }
+    fields.unique = `${type} ${checkName('unique', unique)}`
+  }
+  if (priority !== undefined) {
+    if (key !== undefined) {
+      throw new TypeError('a job cannot have both key and priority: a queue is either ordered or prioritized')
+    }
+    const valid = Number.isInteger(priority) && priority >= 0 && priority <= MAX_PRIORITY
+    check(valid, 'priority', `an integer from 0 to ${MAX_PRIORITY}`, priority)
+    fields.priority = String(priority)
+  }
+  return fields
+}
+
+function isType(type: unknown): boolean {
+  return typeof type === 'string' && TYPE.test(type)
+}
+
+/**
+ * Returns the type and the decoded data of a handler's job. Throws PermanentError if it is not a
+ * typed job. The data is not validated against `Data`.
+ */
+export function parseTypedJob<Data = unknown>(job: Pick<Job, 'id' | 'fields'>): TypedJob<Data> {
+  const { type, data, key, priority } = job.fields as Partial<Job['fields']>
+  const invalid = (reason: string) => new PermanentError(`job ${job.id} is not a typed job: ${reason}`)
+  if (type === undefined || !isType(type)) {
+    throw invalid('the field type is missing or invalid')
+  }
+  if (data === undefined) {
+    throw invalid('the field data is missing')
+  }
+  if (priority !== undefined && !(/^\d{1,3}$/.test(priority) && Number(priority) <= MAX_PRIORITY)) {
+    throw invalid(`the field priority is not an integer from 0 to ${MAX_PRIORITY}`)
+  }
+  try {
+    return { type, data: parseExact(data) as Data, key: key || undefined, priority: priority ? Number(priority) : undefined }
+  } catch (error) {
+    throw invalid(`the field data is not JSON: ${textOf(error)}`)
+  }
+}
+
+/**
+ * Returns what the handler of a typed job returns for a result: its JSON, or nothing for null and
+ * undefined. It never throws, because the job has succeeded: for a value that is not JSON, it returns
+ * an object that makes the worker report the problem and drop the result.
+ */
+export function encodeResult(value: unknown): unknown {
+  try {
+    return value === undefined || value === null ? undefined : stringifyExact('the result', value)
+  } catch (error) {
+    const reason = (error as Error).cause ?? error
+    return { toJSON: () => { throw toError(reason) } }
+  }
+}
+
+/**
+ * Waits like `queue.result`, and returns the decoded result, or null if the job has none. Throws
+ * ResultDroppedError if the result was not stored. The result is not validated against `Result`.
+ */
+export async function typedResult<Result = unknown>(queue: Queue, id: string, options: ResultOptions = {}): Promise<Result> {
+  checkKeys('typedResult', options, ['timeout', 'signal'])
+  const json = await queue.result(id, options) ?? await confirmResult(queue, id, options)
+  try {
+    return parseExact(json) as Result
+  } catch (cause) {
+    const text = `queue "${queue.name}": the result of job ${id} is not JSON; its handler must use encodeResult`
+    throw new SyntaxError(text, { cause })
+  }
+}
+
+/** Returns the JSON of a job for which `queue.result` has returned null, as it does for a dropped result too. */
+async function confirmResult(queue: Queue, id: string, options: ResultOptions): Promise<string> {
+  let job = await queue.job(id)
+  while (job.redrivenAs) {
+    job = await queue.job(job.redrivenAs)
+  }
+  if (job.resultDropped) {
+    throw new ResultDroppedError(`queue "${queue.name}": job ${id} is done, but its result was dropped`, job)
+  }
+  if (job.state === 'done') {
+    return job.result ?? 'null'
+  }
+  if (job.state === 'unknown') {
+    throw new JobFailedError(`queue "${queue.name}": job ${id} is done, but has left the history`, job)
+  }
+  const next = job.id ?? id // the name of the schedule has passed to a later job
+  return await queue.result(next, options) ?? confirmResult(queue, next, options)
+}
