@@ -9,6 +9,16 @@ from ._queue import AsyncQueue, Queue
 from ._sender import UnknownOutcomeError
 from ._settings import Retention
 from ._status import Counts, JobFailedError, JobStatus
+from ._typed import (
+    ResultDroppedError,
+    TypedJob,
+    add_typed_job,
+    add_typed_job_async,
+    encode_result,
+    parse_typed_job,
+    typed_result,
+    typed_result_async,
+)
 from ._worker import Worker
 
 __all__ = [
@@ -20,11 +30,19 @@ __all__ = [
     "JobStatus",
     "PermanentError",
     "Queue",
+    "ResultDroppedError",
     "Retention",
     "RetryAfter",
     "Sentinel",
+    "TypedJob",
     "UnknownOutcomeError",
     "Worker",
+    "add_typed_job",
+    "add_typed_job_async",
+    "encode_result",
+    "parse_typed_job",
+    "typed_result",
+    "typed_result_async",
 ]
 
 # The gRPC client that users generate is millrace.v1, in another directory on sys.path.

@@ -14,7 +14,7 @@ from ._errors import code, is_missing, is_transient, is_unsupported, name_key, n
 from ._job import Job, check_name, decode
 from ._link import Link
 from ._resp import Command, checked, pairs
-from ._settings import Settings
+from ._settings import Settings, parse_settings
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
@@ -22,9 +22,6 @@ DEFAULT_CONSUMER_IDLE_MS = 3_600_000
 MAX_READ_BYTES = 1 << 20
 PENDING_PAGE = 1000
 MISSING_GROUP = "millrace-settings-check"  # the server checks permissions and settings before it reports NOGROUP
-
-# Settings have one argument, except for these.
-_ARGUMENTS = {b"EXCLUSIVE": 0, b"PERSHARD": 0, b"BACKOFF": 2, b"DEADLETTER": 2, b"FILTER": 2, b"RATE": 2, b"KEYRATE": 2}
 
 
 class Group:
@@ -127,8 +124,7 @@ class Group:
     async def load_rules(self) -> bool:
         """Reads the settings that concern a worker. Returns whether the group has never delivered a job."""
         info = pairs(pairs(await self._rules.call(["XQ.INFO", self._stream, self._name]))[b"groups"][0])
-        words = iter(info[b"settings"])
-        settings = {name: [next(words) for _ in range(_ARGUMENTS.get(name, 1))] for name in words}
+        settings = dict(parse_settings(info[b"settings"]))
         self.ack_wait = int(settings.get(b"ACKWAIT", [0])[0]) / 1000
         self.order_by = decode(settings[b"ORDERBY"][0]) if b"ORDERBY" in settings else None
         self.sequential = b"EXCLUSIVE" in settings and self.order_by is None

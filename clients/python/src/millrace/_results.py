@@ -5,11 +5,12 @@ import contextlib
 import logging
 import time
 from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
 
 import redis
 
 from ._errors import backoff, code, is_transient, with_code
-from ._failure import Failure
+from ._failure import Failure, summarize
 from ._group import Group
 from ._job import Job, encode
 from ._leases import Lease
@@ -21,11 +22,14 @@ MAX_FAILED = 10_000
 log = logging.getLogger("millrace")
 
 
-class _Dropped:
+@dataclass(frozen=True)
+class Dropped:
     """A result that cannot be stored."""
 
+    reason: str
 
-_Batch = dict[Lease, bytes | _Dropped | None]
+
+_Batch = dict[Lease, bytes | Dropped | None]
 
 
 def is_outage(error: BaseException) -> bool:
@@ -37,15 +41,20 @@ def _report_dropped(id: str, reason: object) -> None:
     log.warning("job %s is acknowledged without its result: %s", id, reason)
 
 
-def _encode_result(id: str, value: object) -> bytes | _Dropped:
+def _encode_result(id: str, value: object) -> bytes | Dropped:
+    result = value if isinstance(value, Dropped) else _encode_limited(value)
+    if isinstance(result, Dropped):
+        _report_dropped(id, result.reason)
+    return result
+
+
+def _encode_limited(value: object) -> bytes | Dropped:
     try:
         result = encode(value)
     except Exception as error:
-        _report_dropped(id, error)
-        return _Dropped()
+        return Dropped(summarize(error))
     if len(result) > MAX_RESULT_BYTES:
-        _report_dropped(id, f"it has {len(result)} bytes; the limit is {MAX_RESULT_BYTES}")
-        return _Dropped()
+        return Dropped(f"it has {len(result)} bytes; the limit is {MAX_RESULT_BYTES}")
     return result
 
 

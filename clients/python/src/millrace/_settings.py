@@ -1,7 +1,8 @@
-"""Turns the options of a worker into those of XQ.ALTER."""
+"""Turns the options of a worker into those of XQ.ALTER, and parses those of XQ.INFO."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from itertools import islice
 from typing import Any
 
 from ._job import MAX_DELAY_MS, Duration, check, check_count, check_flag, check_name, milliseconds
@@ -95,6 +96,25 @@ def _words(options: dict[str, Any]) -> Command:
             case argument:
                 words += [token, argument]
     return [*words, "UNSET", *unset] if unset else words
+
+
+# Settings have one argument, except for these.
+_ARGUMENTS = {
+    b"ACKED": 0,
+    b"EXCLUSIVE": 0,
+    b"PERSHARD": 0,
+    b"BACKOFF": 2,
+    b"DEADLETTER": 2,
+    b"FILTER": 2,
+    b"RATE": 2,
+    b"KEYRATE": 2,
+}
+
+
+def parse_settings(reply: list[bytes]) -> list[tuple[bytes, list[bytes]]]:
+    """Returns the names and arguments of a stream's or a group's settings. FILTER can repeat."""
+    words = iter(reply)
+    return [(name, list(islice(words, _ARGUMENTS.get(name, 1)))) for name in words]
 
 
 class Settings:

@@ -123,7 +123,7 @@ class _Wait:
 class Statuses:
     def __init__(self, sender: Sender, group: str, waits: Link) -> None:
         self._sender = sender
-        self._group = group
+        self.group = group
         self._waits = waits
         self._lookup: Command = ["XQ.JOB", sender.stream, group]
         self._blocked: set[object] = set()
@@ -169,15 +169,15 @@ class Statuses:
         """Returns the status, unless the job has failed. It is unknown while there is no answer yet."""
         try:
             job = await self._find(wait.id, "result", lambda command: self._waits.call(command, wait.deadline))
-            wait.record(job, self._group)
+            wait.record(job, self.group)
             while job.revision and job.state in _ACTIVE and len(self._blocked) < MAX_BLOCKED and self._continues(wait):
                 job = await self._block(wait.id, wait.deadline)
-                wait.record(job, self._group)
+                wait.record(job, self.group)
             return job
         except redis.RedisError as error:
             name_key(error, self._sender.stream)
             if _lacks_queue(error):
-                wait.record(JobStatus(), self._group)
+                wait.record(JobStatus(), self.group)
             elif not is_transient(error) and not str(error).startswith("UNBLOCKED"):
                 raise
             if time.monotonic() < wait.deadline:
@@ -185,10 +185,10 @@ class Statuses:
             return JobStatus()
 
     async def counts(self) -> Counts:
-        info = await self._info(self._group) or await self._info()
+        info = await self._info(self.group) or await self._info()
         if info is None:
             return Counts()
-        group = next((group for group in map(pairs, info[b"groups"]) if decode(group[b"name"]) == self._group), None)
+        group = next((group for group in map(pairs, info[b"groups"]) if decode(group[b"name"]) == self.group), None)
         if group is None:  # a worker creates it at the first entry
             return Counts(waiting=info[b"length"], scheduled=info[b"scheduled"])
         parked = group.get(b"parked", 0)

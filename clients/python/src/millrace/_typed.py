@@ -1,0 +1,236 @@
+"""Typed jobs: the format of the Go package messaging/jobs.
+
+The functions call the public methods of a queue, so that those of a subclass apply.
+"""
+
+import json
+import re
+import time
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from typing import Any, NoReturn
+
+from ._job import JSON, Duration, Job, PermanentError, PicklableError, check, check_name, check_timeout, milliseconds
+from ._link import run_blocking
+from ._preflight import Preflight
+from ._queue import AsyncQueue, Queue
+from ._results import Dropped
+from ._sender import DEFAULT_TIMEOUT
+from ._status import JobFailedError, JobStatus
+
+MAX_PRIORITY = 255
+
+_TYPE = re.compile(r"[^\s\x00-\x1f\x7f-\x9f]+")
+_PRIORITY = re.compile(r"[0-9]{1,3}")
+
+
+@dataclass(frozen=True)
+class TypedJob:
+    """The content of a typed job."""
+
+    type: str
+    data: Any
+    key: str | None = None
+    priority: int | None = None
+
+
+class ResultDroppedError(PicklableError):
+    """The job is done, but its result could not be stored. The attribute job has its status."""
+
+    def __init__(self, id: str, job: JobStatus) -> None:
+        super().__init__(f"job {id!r} is done, but its result was dropped")
+        self.job = job
+
+
+def add_typed_job(
+    queue: Queue,
+    type: str,
+    data: object,
+    *,
+    key: str | None = None,
+    unique: str | None = None,
+    priority: int | None = None,
+    id: str | None = None,
+    delay: Duration | None = None,
+    every: Duration | None = None,
+    cron: str | None = None,
+    time_zone: str | None = None,
+    timeout: Duration = DEFAULT_TIMEOUT,
+) -> str:
+    """Adds a job of a type with queue.add, and returns its entry ID or the name of its schedule.
+
+    data is any JSON value. Jobs with the same key run in order, if the workers have order_by="key". Higher
+    priorities, from 0 to 255, run first, if they have priority_by="priority". With unique, no job is added while
+    another of the same type with that value waits. Raises ValueError for options that the queue cannot honor.
+    """
+    _reject(queue, AsyncQueue, "add_typed_job_async")
+    fields = _encode_job(type, data, key, unique, priority)
+    _check_delay(unique, delay, every)
+    if _needs_preflight(fields):
+        timeout = run_blocking(_preflight(queue._queue, fields, timeout))
+    return queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
+
+
+async def add_typed_job_async(
+    queue: AsyncQueue,
+    type: str,
+    data: object,
+    *,
+    key: str | None = None,
+    unique: str | None = None,
+    priority: int | None = None,
+    id: str | None = None,
+    delay: Duration | None = None,
+    every: Duration | None = None,
+    cron: str | None = None,
+    time_zone: str | None = None,
+    timeout: Duration = DEFAULT_TIMEOUT,
+) -> str:
+    """See add_typed_job."""
+    _reject(queue, Queue, "add_typed_job")
+    fields = _encode_job(type, data, key, unique, priority)
+    _check_delay(unique, delay, every)
+    if _needs_preflight(fields):
+        timeout = await _preflight(queue, fields, timeout)
+    return await queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
+
+
+def parse_typed_job(job: Job) -> TypedJob:
+    """Returns the type and the decoded data of a handler's job. Raises PermanentError if it is not a typed job."""
+    try:
+        return _decode_job(job.fields)
+    except ValueError as error:
+        raise PermanentError(f"job {job.id} is not a typed job: {error}") from None
+
+
+def encode_result(value: object) -> object:
+    """Returns what the handler of a typed job returns for a result: its JSON, or None for None.
+
+    For a value that is not JSON, it returns an object that makes the worker log the problem and drop the
+    result. An exception would repeat a job that has succeeded.
+    """
+    try:
+        return None if value is None else _encode_json("the result", value)
+    except (TypeError, ValueError) as error:
+        return Dropped(str(error))
+
+
+def typed_result(queue: Queue, id: str, *, timeout: Duration | None = None) -> Any:
+    """Waits like queue.result, and returns the decoded result, or None if the job has none.
+
+    Raises ResultDroppedError if the result was not stored.
+    """
+
+    async def result(id: str) -> str | None:
+        return queue.result(id, timeout=timeout)
+
+    async def status(id: str) -> JobStatus:
+        return queue.job(id)
+
+    _reject(queue, AsyncQueue, "typed_result_async")
+    return run_blocking(_await_result(id, result, status))
+
+
+async def typed_result_async(queue: AsyncQueue, id: str, *, timeout: Duration | None = None) -> Any:
+    """See typed_result."""
+    _reject(queue, Queue, "typed_result")
+    return await _await_result(id, lambda id: queue.result(id, timeout=timeout), queue.job)
+
+
+def _reject(queue: object, kind: type, function: str) -> None:
+    if isinstance(queue, kind):
+        raise TypeError(f"for the class {kind.__name__}, use {function}")
+
+
+def _encode_job(type: str, data: object, key: str | None, unique: str | None, priority: int | None) -> dict[str, str]:
+    is_type = isinstance(type, str) and _TYPE.fullmatch(type) is not None
+    check(is_type, "the type", "a non-empty string without whitespace or control characters", type)
+    fields = {"type": type, "data": _encode_json("the data", data)}
+    if key is not None:
+        fields["key"] = check_name("key", key)
+    if unique is not None:
+        fields["unique"] = " ".join([type, check_name("unique", unique)])  # unlike format, this uses an enum's value
+    if priority is not None:
+        if key is not None:
+            raise ValueError("a job cannot have both key and priority: a queue is either ordered or prioritized")
+        is_integer = isinstance(priority, int) and not isinstance(priority, bool)
+        check(
+            is_integer and 0 <= priority <= MAX_PRIORITY, "priority", f"an integer from 0 to {MAX_PRIORITY}", priority
+        )
+        fields["priority"] = str(int(priority))
+    return fields
+
+
+def _check_delay(unique: str | None, delay: Duration | None, every: Duration | None) -> None:
+    is_delayed = every is None and delay is not None and milliseconds("delay", delay) > 0
+    if unique is not None and is_delayed:
+        raise ValueError("unique cannot have a delay: the server does not check delayed jobs; use id instead")
+
+
+def _needs_preflight(fields: dict[str, str]) -> bool:
+    return not fields.keys().isdisjoint({"key", "unique", "priority"})
+
+
+async def _preflight(queue: AsyncQueue, fields: dict[str, str], timeout: Duration) -> float:
+    """Copies the key to the KEY field of a topic. Returns the rest of the timeout."""
+    deadline = time.monotonic() + check_timeout(timeout)
+    preflight = Preflight(queue._sender, queue._statuses.group, deadline)
+    if "key" in fields:
+        fields[await preflight.check_key()] = fields["key"]
+    if "priority" in fields:
+        await preflight.check_priority()
+    if "unique" in fields:
+        await preflight.ensure_unique()
+    return max(deadline - time.monotonic(), 0.001)
+
+
+def _decode_job(fields: dict[str, str]) -> TypedJob:
+    if not _TYPE.fullmatch(fields.get("type", "")):
+        raise ValueError("the field type is missing or invalid")
+    if "data" not in fields:
+        raise ValueError("the field data is missing")
+    priority = fields.get("priority")
+    if priority is not None and not (_PRIORITY.fullmatch(priority) and int(priority) <= MAX_PRIORITY):
+        raise ValueError(f"the field priority is not an integer from 0 to {MAX_PRIORITY}")
+    data = _decode_json("the field data", fields["data"])
+    return TypedJob(fields["type"], data, fields.get("key") or None, None if priority is None else int(priority))
+
+
+async def _await_result(
+    id: str, result: Callable[[str], Awaitable[str | None]], status: Callable[[str], Awaitable[JobStatus]]
+) -> Any:
+    """queue.result returns None for a dropped result too, so the job's status decides."""
+    while (text := await result(id)) is None:
+        job = await status(id)
+        while job.redriven_as is not None:
+            job = await status(job.redriven_as)
+        if job.result_dropped:
+            raise ResultDroppedError(id, job)
+        if job.state == "unknown":
+            raise JobFailedError(id, job)
+        if job.state == "done":
+            text = "null" if job.result is None else job.result
+            break
+        id = job.id or id  # the name of the schedule has passed to a later job
+    return _decode_json(f"the result of job {id!r}", text)
+
+
+def _encode_json(what: str, value: object) -> str:
+    try:
+        text = JSON.encode(value)
+        text.encode()  # rejects surrogates, which are not valid UTF-8
+    except (TypeError, ValueError, RecursionError) as error:
+        kind = TypeError if isinstance(error, TypeError) else ValueError
+        raise kind(f"{what} must be a JSON value: {error}") from error
+    return text
+
+
+def _decode_json(what: str, text: str) -> Any:
+    try:
+        return json.loads(text, parse_constant=_reject_constant)
+    except (ValueError, RecursionError) as error:
+        raise ValueError(f"{what} is not JSON: {error}") from error
+
+
+def _reject_constant(name: str) -> NoReturn:
+    raise ValueError(f"JSON has no {name}")
