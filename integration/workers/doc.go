@@ -1,7 +1,7 @@
 // Package workers runs one list of scenarios against every worker: the Node package, the Python
 // package with plain and with async handlers, the Go library, and millrace consume --exec. Each
 // scenario runs on a stream and on a topic, with real server processes.
-// The package has only tests.
+// The scenarios of typed jobs run each pair of languages. The package has only tests.
 //
 // The suite quick runs only millrace consume, and needs only Go. The gate adds the packages, if
 // clients/install has installed their tools: each runs its own tests. There every worker runs one
@@ -51,6 +51,13 @@
 //	counts   the numbers of waiting, running and scheduled jobs
 //	many     how many of "count" jobs, numbered from 0, one call has added
 //	burst    how many of "count" concurrent calls have succeeded, have an unknown outcome, and have failed
+//
+// With the setting "typed", both modes use typed jobs. The op "typed-add" adds one, and "typed-result" prints
+// its result as JSON, or "!" and either "dropped" or the state in which it has failed. A worker has these types:
+//
+//	echo       returns its data
+//	increment  returns its data, an integer, plus 1
+//	step       runs its data like the fields of a plain job
 //
 // With telemetry, both modes print "SPAN <send or process> <trace ID>" for each span.
 package workers

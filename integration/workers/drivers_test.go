@@ -60,6 +60,7 @@ type settings struct {
 	PerShard          bool   `json:"perShard,omitempty"`
 	RetentionMaxAgeMs int    `json:"retentionMaxAgeMs,omitempty"`
 	Telemetry         bool   `json:"telemetry,omitempty"`
+	Typed             bool   `json:"typed,omitempty"`
 	Reports           bool   `json:"-"` // millrace consume reports progress and results, as the packages always do
 }
 
@@ -79,6 +80,12 @@ type request struct {
 	EveryMs  int            `json:"everyMs,omitempty"`
 	Op       string         `json:"op,omitempty"`
 	Count    int            `json:"count,omitempty"`
+
+	Type     string `json:"type,omitempty"`
+	Data     string `json:"data,omitempty"` // JSON
+	Key      string `json:"key,omitempty"`
+	Unique   string `json:"unique,omitempty"`
+	Priority int    `json:"priority,omitempty"`
 }
 
 // driver is a worker under test, and the producer that belongs to it.

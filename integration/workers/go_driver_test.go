@@ -36,19 +36,28 @@ func runGoDriver(mode, encoded string) error {
 		return err
 	}
 	defer b.Close()
-	if mode == "work" {
+	switch {
+	case mode == "work" && s.Typed:
+		return runUntilSignal(typedWorker(b, s).Run)
+	case mode == "work":
 		return workInGo(b, s)
+	case s.Typed:
+		return answerRequests(typedProducer{typedQueue(b, s)}.call)
 	}
 	p := goProducer{
 		Queue:    messaging.Queue{Broker: b, Topic: s.Stream, Group: s.Group, Timeout: millis(s.AddTimeoutMs)},
 		producer: &messaging.Producer{Broker: b, Timeout: millis(s.AddTimeoutMs)},
 	}
+	return answerRequests(p.call)
+}
+
+func answerRequests(call func(context.Context, request) (any, error)) error {
 	for in := json.NewDecoder(os.Stdin); in.More(); {
 		var r request
 		if err := in.Decode(&r); err != nil {
 			return err
 		}
-		switch result, err := p.call(context.Background(), r); {
+		switch result, err := call(context.Background(), r); {
 		case errors.Is(err, messaging.ErrUnconfirmed):
 			fmt.Println("UNKNOWN")
 		case err != nil:
@@ -93,10 +102,14 @@ func workInGo(b *millrace.Broker, s settings) error {
 	if s.BackoffMs != nil {
 		c.Retry.Min, c.Retry.Max = millis(s.BackoffMs[0]), millis(s.BackoffMs[1])
 	}
+	return runUntilSignal(c.Run)
+}
+
+func runUntilSignal(run func(context.Context) error) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	fmt.Println("READY")
-	if err := c.Run(ctx); err != nil && !errors.Is(err, messaging.ErrDrain) {
+	if err := run(ctx); err != nil && !errors.Is(err, messaging.ErrDrain) {
 		return err
 	}
 	fmt.Println("CLOSED")

@@ -2,7 +2,10 @@
 import { existsSync, readFileSync, writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { JobFailedError, PermanentError, Queue, RetryAfter, UnknownOutcomeError, Worker } from 'millrace'
+import {
+  addTypedJob, encodeResult, JobFailedError, parseTypedJob, PermanentError, Queue, ResultDroppedError, RetryAfter,
+  typedResult, UnknownOutcomeError, Worker,
+} from 'millrace'
 
 /** Writes a line at once, so that it survives a SIGKILL. */
 function print(...words) {
@@ -49,6 +52,17 @@ async function handle(job) {
   return action === 'result' ? job.fields.text.repeat(job.fields.times ?? 1) : undefined
 }
 
+const typedHandlers = {
+  echo: data => data,
+  increment: data => BigInt(data) + 1n,
+  step: (fields, job) => handle({ ...job, fields }),
+}
+
+async function handleTyped(job) {
+  const { type, data } = parseTypedJob(job)
+  return encodeResult(await typedHandlers[type](data, job))
+}
+
 async function printSpans() {
   const { trace } = await import('@opentelemetry/api')
   const { BasicTracerProvider } = await import('@opentelemetry/sdk-trace-base')
@@ -62,7 +76,7 @@ function commonOptions({ url, sentinel, group, ca, telemetry }) {
 
 async function work(settings) {
   const { concurrency, maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy, rate } = settings
-  const worker = new Worker(settings.stream, handle, {
+  const worker = new Worker(settings.stream, settings.typed ? handleTyped : handle, {
     ...commonOptions(settings),
     concurrency, maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy, rate,
     perShard: settings.perShard,
@@ -88,10 +102,22 @@ function* numbered(count) {
   }
 }
 
+function describeEnd(error) {
+  if (error instanceof ResultDroppedError) {
+    return '!dropped'
+  }
+  return error instanceof JobFailedError ? `!${error.job.state}` : Promise.reject(error)
+}
+
 const operations = {
   add: (queue, { fields, id, delayMs, everyMs, cron, timeZone, timeout }) => (
     queue.add(fields, { id, delay: delayMs, every: everyMs, cron, timeZone, timeout })
   ),
+  'typed-add'(queue, { type, data, id, delayMs, key, unique, priority }) {
+    const value = parseTypedJob({ fields: { type, data } }).data // JSON.parse would round large integers
+    return addTypedJob(queue, type, value, { id, delay: delayMs, key, unique, priority })
+  },
+  'typed-result': (queue, { id }) => typedResult(queue, id).then(result => encodeResult(result) ?? 'null', describeEnd),
   many: (queue, { count, timeout }) => queue.addMany(numbered(count), { timeout }),
   async job(queue, { id }) {
     const { state, resultDropped } = await queue.job(id)
@@ -102,9 +128,7 @@ const operations = {
     return waits.filter(wait => wait.reason instanceof JobFailedError).length
   },
   abort: (queue, { id }) => queue.abort(id),
-  result: (queue, { id }) => queue.result(id).catch(error => (
-    error instanceof JobFailedError ? `!${error.job.state}` : Promise.reject(error)
-  )),
+  result: (queue, { id }) => queue.result(id).catch(describeEnd),
   async counts(queue) {
     const { waiting, running, scheduled } = await queue.counts()
     return `${waiting} ${running} ${scheduled}`

@@ -7,6 +7,7 @@ import os
 import signal
 import sys
 import time
+from typing import Any
 
 import millrace
 
@@ -74,6 +75,22 @@ async def asynchronous(job):
     return end(job)
 
 
+def plain_typed(job: millrace.Job) -> object:
+    typed = millrace.parse_typed_job(job)
+    if typed.type == "step":
+        job.fields = typed.data
+        return millrace.encode_result(plain(job))
+    return millrace.encode_result(typed.data + 1 if typed.type == "increment" else typed.data)
+
+
+async def asynchronous_typed(job: millrace.Job) -> object:
+    typed = millrace.parse_typed_job(job)
+    if typed.type != "step":
+        return plain_typed(job)
+    job.fields = typed.data
+    return millrace.encode_result(await asynchronous(job))
+
+
 def print_spans():
     from opentelemetry import trace
     from opentelemetry.sdk.trace import SpanProcessor, TracerProvider
@@ -109,9 +126,10 @@ def work(options):
     backoff = options.get("backoffMs")
     rate = options.get("rate")
     max_age = seconds(options.get("retentionMaxAgeMs"))
+    in_thread, in_loop = (plain_typed, asynchronous_typed) if options.get("typed") else (plain, asynchronous)
     millrace.Worker(
         options["stream"],
-        asynchronous if options.get("handler") == "async" else plain,
+        in_loop if options.get("handler") == "async" else in_thread,
         **connection(options),
         concurrency=options.get("concurrency", 1),
         drain=seconds(options.get("drainMs", 25000)),
@@ -147,6 +165,21 @@ class InThreads:
         return call
 
 
+async def add_typed(queue: millrace.AsyncQueue | InThreads, request: dict[str, Any]) -> str:
+    job = request["type"], json.loads(request["data"])
+    options = {name: request.get(name) for name in ("id", "key", "unique", "priority")}
+    options["delay"] = seconds(request.get("delayMs"))
+    if isinstance(queue, InThreads):
+        return millrace.add_typed_job(queue.queue, *job, **options)
+    return await millrace.add_typed_job_async(queue, *job, **options)
+
+
+async def typed_result(queue: millrace.AsyncQueue | InThreads, id: str) -> object:
+    if isinstance(queue, InThreads):
+        return millrace.typed_result(queue.queue, id)
+    return await millrace.typed_result_async(queue, id)
+
+
 async def answer(queue, request, timeout):
     id = request.get("id")
     jobs = ({"n": str(n), "customer": "c"} for n in range(request.get("count", 0)))
@@ -159,6 +192,10 @@ async def answer(queue, request, timeout):
             return sum(isinstance(end, millrace.JobFailedError) for end in ends)
         case "result":
             return await queue.result(id) or ""
+        case "typed-add":
+            return await add_typed(queue, request)
+        case "typed-result":
+            return json.dumps(await typed_result(queue, id))
         case "abort":
             return json.dumps(await queue.abort(id))
         case "counts":
@@ -190,6 +227,8 @@ def add(options):
             say("OK", asyncio.run(answer(queue, json.loads(line), seconds(options.get("addTimeoutMs", 30000)))))
         except millrace.JobFailedError as error:
             say("OK", f"!{error.job.state}")
+        except millrace.ResultDroppedError:
+            say("OK", "!dropped")
         except millrace.UnknownOutcomeError:
             say("UNKNOWN")
         except Exception as error:
