@@ -21,7 +21,7 @@ var answerScenarios = []scenario{
 	{name: "only the operator has set a history", run: operatorHistory, packagesOnly: true, notInGo: "SetResult is a request"},
 	{name: "progress and results reach the server", run: reports, quick: true},
 	{name: "lists show the message of an error", run: errorMessage},
-	{name: "own failure needs no isolation", run: ownFailure, notInGo: "it retries without releasing the job"},
+	{name: "own failure needs no isolation", run: ownFailure},
 	{name: "limits of the operator are kept", run: operatorLimits},
 }
 
@@ -154,6 +154,9 @@ func errorMessage(q *queue) {
 // Without XQ.JOB, a worker would release the last attempt, to run it after the other job.
 func ownFailure(q *queue) {
 	q.settings.MaxAttempts, q.settings.Concurrency = 2, 4
+	if q.driver.isGo() { // a shorter retry waits in its process
+		q.settings.BackoffMs = []int{1000, 1000}
+	}
 	logInAsReleasedWorker(q)
 	q.add("a", "wait")
 	q.start()

@@ -135,12 +135,18 @@ func handleInGo(ctx context.Context, m messaging.Message, j goJob) error {
 }
 
 func (j goJob) run(ctx context.Context, attempt int) error {
-	time.Sleep(millis(j.Ms))
+	if j.Do == "sleep" || j.Do == "crash" {
+		time.Sleep(millis(j.Ms))
+	}
 	boom := errors.New("boom")
 	switch j.Do {
 	case "fail", "fail-once":
 		if j.Do == "fail" || attempt == 1 {
 			return boom
+		}
+	case "retry-after":
+		if attempt == 1 {
+			return messaging.RetryAfter(boom, millis(j.Ms))
 		}
 	case "permanent":
 		return messaging.Permanent(boom)

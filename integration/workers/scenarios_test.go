@@ -30,7 +30,7 @@ var scenarios = []scenario{
 	{name: "reads only what it can start", run: readsOnlyForFreeSlots, quick: true, notInGo: "it prefetches"},
 	{name: "retry", run: retry, quick: true},
 	{name: "permanent failure", run: permanentFailure},
-	{name: "retry after", run: retryAfter, packagesOnly: true, notInGo: "it has only its backoff"},
+	{name: "retry after", run: retryAfter, packagesOnly: true},
 	{name: "poison job", run: poisonJob},
 	{name: "lost job is cancelled", run: lostJob},
 	{name: "ORDERBY", run: orderBy},
@@ -173,6 +173,7 @@ func retryAfter(q *queue) {
 		q.t.Errorf("a retry after 1 s was done after %v", took)
 	}
 	q.wantEvents("", "START a 1", "START a 2", "END a")
+	q.wantCounts(counts{"deliveries": 2}) // the job has waited in the server
 }
 
 func poisonJob(q *queue) {
