@@ -53,6 +53,7 @@ func TestAddRejectsWhatTheServerWouldIgnore(t *testing.T) {
 		{options: jobs.Options{TimeZone: "UTC"}, want: "needs Cron"},
 		{setup: []string{"XQ.TOPIC jobs KEY unique"}, options: jobs.Options{Unique: "u"}, want: "not a sharded topic"},
 		{setup: []string{"XQ.TOPIC jobs"}, options: jobs.Options{Key: "k"}, want: "without a KEY"},
+		{setup: []string{"XQ.TOPIC jobs KEY type"}, options: jobs.Options{Key: "k"}, want: "sharded by the field type"},
 		{setup: []string{"XQ.SET jobs UNIQUEBY doc"}, options: jobs.Options{Unique: "u"}, want: "UNIQUEBY doc"},
 		{setup: []string{"XQ.SET jobs COMPACTBY unique"}, options: jobs.Options{Unique: "u"}, want: "COMPACTBY unique"},
 		{setup: []string{group, "XQ.SET jobs GROUP workers FILTER type echo"}, options: jobs.Options{Unique: "u"}, want: `filters on "type"`},

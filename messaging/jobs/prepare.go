@@ -89,6 +89,8 @@ func (v *view) checkOrder(o *Options) error {
 		return nil
 	case v.Layout.Shards > 0 && v.Layout.Key == "":
 		return unsupported("the topic is sharded without a KEY, so it cannot keep the order of a Key")
+	case slices.Contains([]string{fieldType, fieldData, fieldUnique, fieldPriority}, v.Layout.Key):
+		return unsupported("the topic is sharded by the field %s, so it cannot keep the order of a Key", v.Layout.Key)
 	case v.Layout.Shards > 0:
 		needs = "ORDERBY " + v.Layout.Key
 	}
