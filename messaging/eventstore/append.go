@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	_ "embed" // for the script
 	"errors"
 	"fmt"
 	"maps"
@@ -19,18 +18,12 @@ import (
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
-// script checks the version and adds the events atomically on the server. It can therefore be resent after a lost reply, and is
-// harmless if the first attempt arrives late. MULTI is not used because it continues after a failed command, and would add only some
-// of the events.
-//
-//go:embed append.lua
-var script string
-
-var scriptHash = redis.NewScript(script).Hash()
-
 // Append adds events to an aggregate if it has the expected version, which is 0 before the first event. It returns the new version, or
 // ErrConflict if other events were added meanwhile. It retries until the server replies. After ErrUnconfirmed the events may or may
 // not be stored.
+//
+// While the events do not fit within the topic's REFUSE or REFUSEBYTES, Append stores none of them,
+// and retries. It rejects a topic with UNIQUEBY with an error that wraps errors.ErrUnsupported.
 //
 // Append modifies events in place: an empty ID, Source, Subject or Time is set to a random ID, the topic, the aggregate's ID or the
 // current time, respectively. It is therefore safe to append the same slice again after ErrUnconfirmed. The extension "version" is
@@ -47,20 +40,21 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 		return expected, nil
 	}
 	version = expected + int64(len(events))
-	args := []any{2, s.stream(id), s.Topic, entryID(expected), entryID(expected + 1), entryID(version)}
 	msgs := make([]messaging.Message, len(events))
 	for i := range events {
 		n := expected + int64(i) + 1
 		if msgs[i], err = s.complete(id, n, &events[i]); err != nil {
 			return 0, messaging.Permanent(fmt.Errorf("append event %d to %s: %w", n, id, err))
 		}
-		fields := millrace.Fields(&msgs[i])
-		args = append(append(args, entryID(n), len(fields)), fields...)
+	}
+	args, err := scriptArgs(expected, msgs)
+	if err != nil {
+		return 0, messaging.Permanent(fmt.Errorf("append to %s: %w", id, err))
 	}
 	var found []redis.XMessage
 	added := false
 	err = messaging.Try(ctx, 0, func(ctx context.Context) error {
-		found, err = s.run(ctx, args)
+		found, err = s.run(ctx, id, args)
 		added = errors.Is(err, redis.Nil)
 		if added {
 			return nil
@@ -70,6 +64,8 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 	switch {
 	case errcode.Is(err, errcode.TopicInScript):
 		return 0, s.shardedError()
+	case errcode.Is(err, codeUnique):
+		return 0, uniqueError(s.Topic)
 	case err != nil && messaging.Classify(err) == messaging.Hopeless:
 		return 0, fmt.Errorf("append to %s: %w", id, err)
 	case err != nil:
@@ -101,20 +97,6 @@ func (s *Store) complete(id string, version int64, e *messaging.Event) (messagin
 	m.Headers["ce-"+extension] = strconv.FormatInt(version, 10)
 	_, err := m.Event()
 	return m, err
-}
-
-// run runs the script with EVALSHA, and falls back to EVAL if the server does not have it.
-func (s *Store) run(ctx context.Context, args []any) ([]redis.XMessage, error) {
-	send := func(command, script string) ([]redis.XMessage, error) {
-		c := redis.NewXMessageSliceCmd(ctx, slices.Concat([]any{command, script}, args)...)
-		_ = s.Broker.Client().Process(ctx, c) // c holds the error
-		return c.Result()
-	}
-	found, err := send("EVALSHA", scriptHash)
-	if errcode.Is(err, errcode.NoScript) {
-		return send("EVAL", script)
-	}
-	return found, err
 }
 
 // same reports whether the entries match msgs, which means that an earlier attempt added them. Comparing IDs is not enough: a program

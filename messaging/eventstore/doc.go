@@ -13,7 +13,8 @@
 //  2. The versions of an aggregate are 1, 2, 3 and so on. Each version belongs to one immutable event.
 //  3. Append returns nil only if its own events have the versions after the expected one, and ErrConflict only if they are not stored.
 //     Both hold even if a reply is lost.
-//  4. The topic holds each event of an aggregate exactly once, in version order.
+//  4. The topic holds each event of an aggregate exactly once, in version order. Only the topic's
+//     own retention or compaction deletes events from it.
 //  5. A snapshot is only a cache: Load returns the same result if it is missing or stale.
 //
 // It imports messaging and messaging/millrace.
