@@ -25,7 +25,7 @@ import (
 // While the events do not fit within the topic's REFUSE or REFUSEBYTES, Append stores none of them,
 // and retries. It rejects a topic with UNIQUEBY with an error that wraps errors.ErrUnsupported.
 //
-// Append modifies events in place: an empty ID, Source, Subject or Time is set to a random ID, the topic, the aggregate's ID or the
+// Append modifies events in place: an empty ID, Source, Subject or Time is set to a random ID, the store's Topic, the aggregate's ID or the
 // current time, respectively. It is therefore safe to append the same slice again after ErrUnconfirmed. The extension "version" is
 // reserved.
 func (s *Store) Append(ctx context.Context, id string, expected int64, events ...messaging.Event) (version int64, err error) {
@@ -33,8 +33,8 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 		return 0, messaging.Permanent(fmt.Errorf("append to aggregate %q after version %d: the ID must not be empty, and the version must not be negative",
 			id, expected))
 	}
-	if s.Broker.Shards != 0 {
-		return 0, s.shardedError()
+	if err := s.checkFields(); err != nil {
+		return 0, err
 	}
 	if len(events) == 0 {
 		return expected, nil
@@ -54,18 +54,14 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 	var found []redis.XMessage
 	added := false
 	err = messaging.Try(ctx, 0, func(ctx context.Context) error {
-		found, err = s.run(ctx, id, args)
-		added = errors.Is(err, redis.Nil)
-		if added {
-			return nil
-		}
-		return s.Broker.Failure(err)
+		added, found, err = s.attempt(ctx, id, args)
+		return err
 	})
 	switch {
 	case errcode.Is(err, errcode.TopicInScript):
 		return 0, s.shardedError()
 	case errcode.Is(err, codeUnique):
-		return 0, uniqueError(s.Topic)
+		return 0, uniqueError(s.TopicOf(id))
 	case err != nil && messaging.Classify(err) == messaging.Hopeless:
 		return 0, fmt.Errorf("append to %s: %w", id, err)
 	case err != nil:
@@ -74,6 +70,31 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 		return 0, fmt.Errorf("append to %s after version %d: %w", id, expected, ErrConflict)
 	}
 	return version, nil
+}
+
+// attempt runs the script, and reports whether it added the events. If not, it returns the events
+// that have their versions.
+func (s *Store) attempt(ctx context.Context, id string, args []any) (added bool, found []redis.XMessage, err error) {
+	mode := acceptEmpty
+	if s.partitioned() {
+		mode = rejectEmpty // see verifyLayout
+	}
+	found, err = s.run(ctx, id, mode, args)
+	if errcode.Is(err, codeEmpty) {
+		if err := s.claimLayout(ctx); err != nil {
+			return false, nil, err
+		}
+		found, err = s.run(ctx, id, acceptEmpty, args)
+	}
+	if errors.Is(err, redis.Nil) {
+		return true, nil, nil
+	}
+	if errcode.Is(err, errcode.WrongType) {
+		if err := s.checkLayout(ctx, s.TopicOf(id)); err != nil {
+			return false, nil, err
+		}
+	}
+	return false, found, s.Broker.Failure(err)
 }
 
 // complete fills in the defaults of an event, and returns its message.

@@ -1,10 +1,11 @@
 -- KEYS: the aggregate, the topic.
--- ARGV: the expected ID of the newest event, the first and the last ID of the new events, and their
--- number. Then for each of these: its ID, how many strings its fields have, and these strings.
+-- ARGV: the mode, the expected ID of the newest event, the first and the last ID of the new events,
+-- and their number. Then for each event: its ID, how many strings its fields have, and these strings.
 -- Returns nil if the events are added. Otherwise it returns the events that have their IDs.
 local aggregate, topic = KEYS[1], KEYS[2]
-local count = tonumber(ARGV[4])
-local firstEvent = 5
+local mode, expectedID, firstID, lastID = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local count = tonumber(ARGV[5])
+local firstEvent = 6
 local unique = redis.error_reply('UNIQUE the topic has UNIQUEBY')
 
 -- Returns the positions in ARGV of the first and the last field string of the event at a position.
@@ -144,9 +145,15 @@ local function retract(cause)
   return cause
 end
 
-redis.call('XLEN', topic) -- fails unless the topic is a plain stream, or missing
-if newestID(aggregate) ~= ARGV[1] then
-  return redis.call('XRANGE', aggregate, ARGV[2], ARGV[3])
+local length = redis.pcall('XLEN', topic)
+if isError(length) then -- the topic is not a plain stream; Redis 6.2 keeps the code only with pcall
+  return length
+end
+if length == 0 and mode == 'reject-empty' then
+  return redis.error_reply('EMPTY the topic has no entries')
+end
+if newestID(aggregate) ~= expectedID then
+  return redis.call('XRANGE', aggregate, firstID, lastID)
 end
 
 local settings = inspect(topic)

@@ -22,8 +22,17 @@ var script string
 
 var scriptHash = redis.NewScript(script).Hash()
 
-// codeUnique is the script's error for a topic with UNIQUEBY.
-const codeUnique errcode.Code = "UNIQUE"
+// The script's own errors.
+const (
+	codeUnique errcode.Code = "UNIQUE" // the topic has UNIQUEBY
+	codeEmpty  errcode.Code = "EMPTY"  // the topic has no entries, and the mode is rejectEmpty
+)
+
+// The modes of the script, which determine whether it adds to a topic that has no entries.
+const (
+	acceptEmpty = "accept-empty"
+	rejectEmpty = "reject-empty"
+)
 
 // A script that exceeds a limit of the interpreter ends at once, and its writes stay. These limits
 // are therefore checked before it is sent.
@@ -36,7 +45,7 @@ const (
 	stringOverhead = 80
 )
 
-// scriptArgs returns the script's ARGV for messages that follow the expected version.
+// scriptArgs returns the script's ARGV after the mode, for messages that follow the expected version.
 func scriptArgs(expected int64, msgs []messaging.Message) ([]any, error) {
 	count := int64(len(msgs))
 	args := []any{entryID(expected), entryID(expected + 1), entryID(expected + count), count}
@@ -68,9 +77,10 @@ func scriptBytes(args []any) (size int64) {
 
 // run runs the script for an aggregate with EVALSHA, and falls back to EVAL if the server does not
 // have it.
-func (s *Store) run(ctx context.Context, id string, args []any) ([]redis.XMessage, error) {
+func (s *Store) run(ctx context.Context, id, mode string, args []any) ([]redis.XMessage, error) {
+	first := []any{2, s.stream(id), s.TopicOf(id), mode}
 	send := func(command, script string) ([]redis.XMessage, error) {
-		c := redis.NewXMessageSliceCmd(ctx, slices.Concat([]any{command, script, 2, s.stream(id), s.Topic}, args)...)
+		c := redis.NewXMessageSliceCmd(ctx, slices.Concat([]any{command, script}, first, args)...)
 		_ = s.Broker.Client().Process(ctx, c) // c holds the error
 		return c.Result()
 	}

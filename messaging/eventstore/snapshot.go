@@ -22,7 +22,9 @@ type snapshot[S any] struct {
 // snapshotEvery is the number of events between two snapshots of an aggregate.
 const snapshotEvery = 100
 
-func (s *Store) snapshots(id string) string { return millrace.Tagged(s.Topic) + ".snapshots." + id }
+func (s *Store) snapshots(id string) string {
+	return millrace.Tagged(s.TopicOf(id)) + ".snapshots." + id
+}
 
 // loadSnapshot returns the snapshot of an aggregate. On any error it returns an empty one, so that all events are read.
 func (a Aggregate[S]) loadSnapshot(ctx context.Context, id string) snapshot[S] {

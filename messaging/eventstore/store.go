@@ -18,6 +18,10 @@ import (
 type Store struct {
 	Broker *millrace.Broker
 	Topic  string
+	// Partitions, if not 0, spreads the aggregates over this many topics, which a server can place in
+	// different partitions of its own. Topic then only names the store; see Topics. The number is
+	// stored at the first Append or Check, and cannot be changed: with another, methods return ErrLayout.
+	Partitions int
 }
 
 // ErrConflict is returned by Append if the aggregate does not have the expected version.
@@ -35,7 +39,7 @@ func Version(e messaging.Event) int64 {
 	return n
 }
 
-func (s *Store) stream(id string) string { return millrace.Tagged(s.Topic) + ".events." + id }
+func (s *Store) stream(id string) string { return millrace.Tagged(s.TopicOf(id)) + ".events." + id }
 
 // entryID returns the stream entry ID for an event version.
 func entryID(version int64) string { return strconv.FormatInt(version, 10) + "-0" }
@@ -70,7 +74,13 @@ func (s *Store) Events(ctx context.Context, id string, after int64) iter.Seq2[me
 // Expire deletes an aggregate after the given duration, or at once if that is 0. Its events stay in the topic. Append then starts at
 // version 0 again.
 func (s *Store) Expire(ctx context.Context, id string, after time.Duration) error {
+	if err := s.validate(); err != nil {
+		return err
+	}
 	return messaging.Try(ctx, 0, func(ctx context.Context) error {
+		if err := s.checkLayout(ctx, s.TopicOf(id)); err != nil {
+			return err
+		}
 		err := s.Broker.Transaction(ctx, s.stream(id), func(p redis.Pipeliner) {
 			p.PExpire(ctx, s.stream(id), after)
 			p.PExpire(ctx, s.snapshots(id), after)
@@ -79,10 +89,25 @@ func (s *Store) Expire(ctx context.Context, id string, after time.Duration) erro
 	})
 }
 
+// read returns a page of events. With the wrong layout, every aggregate would seem to have none, so
+// an empty page is returned only if the layout is right.
 func (s *Store) read(ctx context.Context, id string, after int64) (entries []redis.XMessage, err error) {
+	if err := s.validate(); err != nil {
+		return nil, err
+	}
 	err = messaging.Try(ctx, 0, func(ctx context.Context) error {
-		entries, err = s.Broker.Client().XRangeN(ctx, s.stream(id), entryID(after+1), "+", page).Result()
-		return s.Broker.Failure(err)
+		p := s.Broker.Client().Pipeline()
+		events := p.XRangeN(ctx, s.stream(id), entryID(after+1), "+", page)
+		length := p.XLen(ctx, s.TopicOf(id))
+		_, err = p.Exec(ctx)
+		if err != nil && length.Err() == nil { // verifyLayout handles the errors of XLEN
+			return s.Broker.Failure(err)
+		}
+		entries, err = events.Result()
+		if err != nil || len(entries) > 0 {
+			return s.Broker.Failure(err)
+		}
+		return s.verifyLayout(ctx, length)
 	})
 	return entries, err
 }
@@ -91,7 +116,7 @@ func (s *Store) event(id string, version int64, entry *redis.XMessage) (messagin
 	if entry.ID != entryID(version) {
 		return messaging.Event{}, messaging.Permanent(fmt.Errorf("event %d of %s is missing: the next one is %s", version, id, entry.ID))
 	}
-	e, err := millrace.Message(s.Topic, entry).Event()
+	e, err := millrace.Message(s.TopicOf(id), entry).Event()
 	if err != nil {
 		return messaging.Event{}, messaging.Permanent(fmt.Errorf("event %d of %s: %w", version, id, err))
 	}

@@ -27,10 +27,11 @@ func remember(h *history, e messaging.Event) error {
 	return nil
 }
 
-// twin is a naive model of a store: the event values per aggregate, and overall.
+// twin is a naive model of a store: the event values per aggregate, and per topic.
 type twin struct {
-	events map[string][]string
-	topic  []string
+	events  map[string][]string
+	topics  map[string][]string
+	topicOf func(id string) string
 }
 
 func (tw *twin) append(id string, expected int, values []string) bool {
@@ -38,7 +39,8 @@ func (tw *twin) append(id string, expected int, values []string) bool {
 		return false
 	}
 	tw.events[id] = append(tw.events[id], values...)
-	tw.topic = append(tw.topic, values...)
+	topic := tw.topicOf(id)
+	tw.topics[topic] = append(tw.topics[topic], values...)
 	return true
 }
 
@@ -56,18 +58,22 @@ func open(t testing.TB, url string) *millrace.Broker {
 func TestStoreIsAsItsTwin(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; TestWritersKeepTheirEvents runs the same goroutines")
 	t.Parallel()
-	t.Run("Millrace", func(t *testing.T) { play(t, open(t, millracetest.Run(t).URL())) })
-	t.Run("broken connections", func(t *testing.T) { play(t, breaking(t, millracetest.Run(t).URL(), *seedFlag)) })
-	t.Run("Redis", func(t *testing.T) { play(t, open(t, redistest.StartURL(t))) })
+	t.Run("Millrace", func(t *testing.T) { play(t, open(t, millracetest.Run(t).URL()), 0) })
+	t.Run("broken connections", func(t *testing.T) { play(t, breaking(t, millracetest.Run(t).URL(), *seedFlag), 0) })
+	t.Run("Redis", func(t *testing.T) { play(t, open(t, redistest.StartURL(t)), 0) })
+	t.Run("partitioned", func(t *testing.T) {
+		play(t, breaking(t, millracetest.RunPartitioned(t, 4).URL(), *seedFlag), 4)
+	})
+	t.Run("partitioned on Redis", func(t *testing.T) { play(t, open(t, redistest.StartURL(t)), 4) })
 }
 
-func play(t *testing.T, b *millrace.Broker) {
+func play(t *testing.T, b *millrace.Broker, partitions int) {
 	t.Parallel()
 	t.Logf("-seed %d", *seedFlag)
 	rng := rand.New(rand.NewPCG(*seedFlag, 0))
-	s := &eventstore.Store{Broker: b, Topic: "orders"}
+	s := &eventstore.Store{Broker: b, Topic: "orders", Partitions: partitions}
 	histories := eventstore.Aggregate[history]{Store: s, Apply: remember, Snapshots: "history"}
-	w := twin{events: map[string][]string{}}
+	w := twin{events: map[string][]string{}, topics: map[string][]string{}, topicOf: s.TopicOf}
 	for n := range 300 {
 		id := strconv.Itoa(rng.IntN(3))
 		known := w.events[id]
@@ -111,14 +117,16 @@ func play(t *testing.T, b *millrace.Broker) {
 			}
 		}
 	}
-	if got := topic(t, s); !slices.Equal(got, w.topic) {
-		t.Errorf("the topic has %v, want %v", got, w.topic)
+	for _, name := range s.Topics() {
+		if got := messagesOf(t, b, name); !slices.Equal(got, w.topics[name]) {
+			t.Errorf("%s has %v, want %v", name, got, w.topics[name])
+		}
 	}
 }
 
 // corruptSnapshot randomly corrupts the snapshot of an aggregate, or leaves it alone. Broken connections may prevent the change.
 func corruptSnapshot(t *testing.T, rng *rand.Rand, a *eventstore.Aggregate[history], id string) {
-	key, field, c := "{orders}.snapshots."+id, a.Snapshots, a.Store.Broker.Client()
+	key, field, c := millrace.Tagged(a.Store.TopicOf(id))+".snapshots."+id, a.Snapshots, a.Store.Broker.Client()
 	switch rng.IntN(6) {
 	case 0:
 		c.Del(t.Context(), key)
@@ -132,12 +140,15 @@ func corruptSnapshot(t *testing.T, rng *rand.Rand, a *eventstore.Aggregate[histo
 	}
 }
 
-// topic returns the values of all messages in the topic.
-func topic(t *testing.T, s *eventstore.Store) (values []string) {
+// topic returns the values of all messages in the topic of an unpartitioned store.
+func topic(t *testing.T, s *eventstore.Store) []string { return messagesOf(t, s.Broker, s.Topic) }
+
+// messagesOf returns the values of all messages in a topic.
+func messagesOf(t *testing.T, b *millrace.Broker, topic string) (values []string) {
 	err := messaging.Try(t.Context(), 0, func(ctx context.Context) error {
-		entries, err := s.Broker.Client().XRange(ctx, s.Topic, "-", "+").Result()
+		entries, err := b.Client().XRange(ctx, topic, "-", "+").Result()
 		for i := range entries {
-			values = append(values, string(millrace.Message(s.Topic, &entries[i]).Value))
+			values = append(values, string(millrace.Message(topic, &entries[i]).Value))
 		}
 		return err
 	})

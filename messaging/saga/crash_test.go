@@ -43,30 +43,39 @@ func (*faultPoint) DialHook(next redis.DialHook) redis.DialHook {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) { return next(ctx, network, addr) }
 }
 
-// ProcessPipelineHook implements redis.Hook.
-func (*faultPoint) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
+// ProcessPipelineHook implements redis.Hook. A pipeline counts as its first command.
+func (p *faultPoint) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cs []redis.Cmder) error {
+		return p.process(cs, func() error { return next(ctx, cs) })
+	}
 }
 
 // ProcessHook implements redis.Hook.
 func (p *faultPoint) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, c redis.Cmder) error {
-		// An XACK lets the server deliver the next event. Its step, which begins with XRANGE, must not overtake the fault.
-		if c.Name() == "xrange" && p.began.Load() {
-			<-p.over
-		}
-		if c.Name() != p.command || p.seen.Add(1) != p.n {
-			return next(ctx, c)
-		}
-		p.began.Store(true)
-		if p.after {
-			_ = next(ctx, c)
-		}
-		p.fault()
-		close(p.over)
-		c.SetErr(errUnanswered)
-		return errUnanswered
+		return p.process([]redis.Cmder{c}, func() error { return next(ctx, c) })
 	}
+}
+
+func (p *faultPoint) process(cs []redis.Cmder, send func() error) error {
+	// An XACK lets the server deliver the next event. Its step, which begins with XRANGE, must not overtake the fault.
+	name := cs[0].Name()
+	if name == "xrange" && p.began.Load() {
+		<-p.over
+	}
+	if name != p.command || p.seen.Add(1) != p.n {
+		return send()
+	}
+	p.began.Store(true)
+	if p.after {
+		_ = send()
+	}
+	p.fault()
+	close(p.over)
+	for _, c := range cs {
+		c.SetErr(errUnanswered)
+	}
+	return errUnanswered
 }
 
 // A worker crashes, or the server loses power, at each command with which a worker advances a saga: reading new events, storing the

@@ -3,7 +3,7 @@
 //
 // A saga is an aggregate of package eventstore. The end of each step is an event, whose data is the state. The event's message in the
 // topic triggers the next step on whichever worker receives it, so nothing has to scan for sagas that a crashed worker has abandoned.
-// The topic must be a plain stream, not a sharded one.
+// The topic must be a plain stream, not a sharded one. To spread sagas over a cluster, use a partitioned store.
 //
 // Invariants:
 //

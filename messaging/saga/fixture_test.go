@@ -176,7 +176,7 @@ func start(t *testing.T, g *saga.Saga[trip], id string) {
 func await(t *testing.T, g *saga.Saga[trip], id string, statuses ...saga.Status) (events []string) {
 	t.Helper()
 	for last := "0"; ; {
-		for _, e := range next(t, g.Store.Broker, "{"+g.Store.Topic+"}.events."+id, last) {
+		for _, e := range next(t, g.Store.Broker, millrace.Tagged(g.Store.TopicOf(id))+".events."+id, last) {
 			last = e.ID
 			status := strings.TrimPrefix(e.Values["ce-type"].(string), "saga.")
 			events = append(events, status)

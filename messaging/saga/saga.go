@@ -55,7 +55,7 @@ const (
 	Undoing Status = "undoing" // a step has failed permanently, and the steps so far are being undone
 	Undone  Status = "undone"  // all steps are undone
 	// Stuck means that the saga needs an operator: a step can't be undone, or is no longer in Steps. The reason is in a dead letter of
-	// the topic. Once the cause is fixed, messaging.Redrive with Group resumes the saga.
+	// its topic, Store.TopicOf. Once the cause is fixed, messaging.Redrive with Group resumes the saga.
 	Stuck Status = "stuck"
 )
 

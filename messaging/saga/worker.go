@@ -30,7 +30,7 @@ func newWorker[S any](g *Saga[S]) *worker[S] {
 	if w.Logger == nil {
 		w.Logger = slog.New(slog.DiscardHandler)
 	}
-	w.Broker, w.Topics, w.Group = checkedBroker{g.Store.Broker, g.Store}, []string{g.Store.Topic}, Group
+	w.Broker, w.Topics, w.Group = checkedBroker{g.Store.Broker, g.Store}, g.Store.Topics(), Group
 	w.FromNow, w.DeadLetter = false, ""
 	w.Rules = messaging.Rules{Filter: w.Rules.Filter}
 	w.Retry.Attempts = -1 // a step that runs out of attempts must be undone; a dead letter would leave the saga unfinished
@@ -38,7 +38,7 @@ func newWorker[S any](g *Saga[S]) *worker[S] {
 	return w
 }
 
-// checkedBroker subscribes only to a topic that the store can use. The Consumer retries the check while the server is down.
+// checkedBroker subscribes only to topics that the store can use. The Consumer retries the check while the server is down.
 type checkedBroker struct {
 	messaging.Broker
 	store *eventstore.Store
