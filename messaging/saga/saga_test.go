@@ -34,6 +34,13 @@ func untilLate(ctx context.Context, _ int) error {
 	return ctx.Err()
 }
 
+// limitByPolicy would make a dead letter of the first failure, and leave the saga unfinished.
+func limitByPolicy(g *saga.Saga[trip]) {
+	g.Worker.Policy = func(messaging.Message) messaging.Policy {
+		return messaging.Policy{Retry: messaging.Retry{Attempts: 1}}
+	}
+}
+
 // The outcomes of a saga with the steps a, b and c, and the calls that lead to them.
 func TestOutcomes(t *testing.T) {
 	t.Parallel()
@@ -56,6 +63,7 @@ func outcomes(t *testing.T, url string) {
 		"the first step fails":    {acts{"do a": refuse}, nil, "do a, undo a", saga.Undone, "refused"},
 		"a step fails at first":   {acts{"do b": failUntil(3)}, nil, "do a, do b, do b, do b, do c", saga.Done, ""},
 		"a step fails each time":  {acts{"do b": failUntil(9)}, nil, "do a, do b, do b, do b, undo b, undo a", saga.Undone, "busy"},
+		"a Policy is ignored":     {acts{"do b": failUntil(3)}, limitByPolicy, "do a, do b, do b, do b, do c", saga.Done, ""},
 		"an undo fails at first":  {acts{"do b": refuse, "undo b": failUntil(3)}, nil, "do a, do b, undo b, undo b, undo b, undo a", saga.Undone, "refused"},
 		"an undo fails each time": {acts{"do b": refuse, "undo b": failUntil(9)}, nil, "do a, do b, undo b, undo b, undo b", saga.Stuck, "refused"},
 		"an undo is refused":      {acts{"do b": refuse, "undo b": refuse}, nil, "do a, do b, undo b", saga.Stuck, "refused"},
