@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/millrace-io/millrace/messaging/internal/failover"
 )
 
 // links wraps the connections of a client, which has no method to replace them.
@@ -69,15 +71,5 @@ func (c *link) SyscallConn() (syscall.RawConn, error) {
 	if c.epoch != c.links.retired.Load() {
 		return nil, errRetired
 	}
-	if socket, is := c.Conn.(syscall.Conn); is {
-		return socket.SyscallConn()
-	}
-	return opaqueSocket{}, nil
+	return failover.RawConn(c.Conn)
 }
-
-// opaqueSocket passes the pool's health check, which must not inspect the socket of a TLS connection.
-type opaqueSocket struct{}
-
-func (opaqueSocket) Control(func(uintptr)) error    { return nil }
-func (opaqueSocket) Read(func(uintptr) bool) error  { return nil }
-func (opaqueSocket) Write(func(uintptr) bool) error { return nil }
