@@ -2,7 +2,6 @@ package messaging
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 )
@@ -28,6 +27,9 @@ type Message struct {
 	// DedupKey distinguishes messages that share an ID: a system drops a message as a duplicate only if both are equal. It is
 	// empty on delivery.
 	DedupKey string
+	// Plain is set on delivery if the message is a stream entry without the field data, such as a job
+	// from Node.js or Python. Value is then a JSON object of its fields, as strings. Publish ignores it.
+	Plain bool
 }
 
 // Handler processes a message. If it returns nil, the message is acknowledged. After an error, Classify decides what happens to
@@ -46,15 +48,22 @@ func Chain(h Handler, outermostFirst ...Middleware) Handler {
 }
 
 // JSON returns a Handler for messages whose value is the JSON of a T. A message that can't be decoded becomes a dead letter at once.
+//
+// If the strings of a Plain message do not decode, the fields whose Go type is not a string are
+// parsed as JSON.
 func JSON[T any](f func(ctx context.Context, m Message, v T) error) Handler {
-	return Typed(json.Unmarshal, f)
+	return decoding(decodeJSON[T], f)
 }
 
 // Typed is like JSON, for another encoding. decode receives a *T.
 func Typed[T any](decode func(data []byte, v any) error, f func(ctx context.Context, m Message, v T) error) Handler {
+	return decoding(func(m Message, v *T) error { return decode(m.Value, v) }, f)
+}
+
+func decoding[T any](decode func(m Message, v *T) error, f func(ctx context.Context, m Message, v T) error) Handler {
 	return func(ctx context.Context, m Message) error {
 		var v T
-		if err := decode(m.Value, &v); err != nil {
+		if err := decode(m, &v); err != nil {
 			return Permanent(fmt.Errorf("decode the value: %w", err))
 		}
 		return f(ctx, m, v)

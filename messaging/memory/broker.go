@@ -50,7 +50,7 @@ func (b *Broker) addLocked(m messaging.Message) {
 		return
 	}
 	t.ids[m.Identity()] = true
-	m.Attempt, m.Shard = 0, 0
+	m.Attempt, m.Shard, m.Plain = 0, 0, false
 	m.Origin, m.DedupKey = m.DedupKey, ""
 	t.messages = append(t.messages, m)
 }

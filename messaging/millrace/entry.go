@@ -72,9 +72,10 @@ func (e *entry) message(topic string) messaging.Message {
 		m.Key = e.fields[key].value
 	}
 	if data < 0 { // written by another program
-		var plain bool
-		m.Value, plain = e.json()
-		if !plain {
+		var lossless bool
+		m.Value, lossless = e.json()
+		m.Plain = true
+		if !lossless {
 			m.SetHeaders(e.without())
 		}
 	} else {

@@ -6,20 +6,20 @@ import (
 	"unicode/utf8"
 )
 
-// json returns the fields of an entry as a JSON object. plain reports whether every decoder can read the object without loss.
+// json returns the fields of an entry as a JSON object. lossless reports whether every decoder can read the object without loss.
 // Otherwise the object repeats a name, or uses the escape \udcXX for an invalid UTF-8 byte XX, like Python's surrogateescape.
 // encoding/json then keeps only the last value, and decodes the escape as U+FFFD.
-func (e *entry) json() (object []byte, plain bool) {
+func (e *entry) json() (object []byte, lossless bool) {
 	if e.fields == nil {
 		return []byte("null"), true
 	}
 	values := make(map[string]string, len(e.fields))
-	plain = true
+	lossless = true
 	for _, f := range e.fields {
 		values[f.name] = f.value
-		plain = plain && utf8.ValidString(f.name) && utf8.ValidString(f.value)
+		lossless = lossless && utf8.ValidString(f.name) && utf8.ValidString(f.value)
 	}
-	if plain && len(values) == len(e.fields) {
+	if lossless && len(values) == len(e.fields) {
 		object, _ = json.Marshal(values) // encoding strings never fails
 		return object, true
 	}
