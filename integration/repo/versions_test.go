@@ -20,3 +20,18 @@ func TestWorkerPackagesHaveTheVersionOfTheServer(t *testing.T) {
 		}
 	}
 }
+
+// A user's build ignores replace, so the module must require the version with which it is tagged.
+func TestWatermillModuleIsReleasedWithTheLibrary(t *testing.T) {
+	t.Chdir(root)
+	tag := "v" + strings.TrimSuffix(release.Version, "-dev")
+	for _, c := range []struct{ file, line string }{
+		{"messaging/watermill/go.mod", "\t" + strings.TrimSuffix(module, "/") + " " + tag},
+		{"CONTRIBUTING.md", "git tag messaging/watermill/" + tag},
+		{"CONTRIBUTING.md", "git push origin " + tag + " messaging/watermill/" + tag},
+	} {
+		if !strings.Contains(textOf(t, c.file), c.line+"\n") {
+			t.Errorf("%s must have the line %s", c.file, strings.TrimSpace(c.line))
+		}
+	}
+}
