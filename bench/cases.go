@@ -49,6 +49,7 @@ func cases() []*testCase {
 	all = append(all, spreadCases()...)
 	all = append(all, groupCostCases()...)
 	all = append(all, clientCases()...)
+	all = append(all, libraryCases()...)
 	all = append(all, pipelineCases()...)
 	// From here on, clusters keep running until the benchmark exits.
 	all = append(all, clusterClientCase())

@@ -26,7 +26,7 @@ type clientRow struct {
 	program     func(b *bench, sources string) (*exec.Cmd, error)
 	callers     int
 	maxUnits    int
-	verify      func(j *job, units int) error
+	verify      func(j *job, units int) error // nil if the program checks the server itself
 }
 
 // clientCases compare client libraries and job queues on a standalone node and on Redis.
@@ -115,7 +115,10 @@ func (row clientRow) measure(j *job) ([]float64, error) {
 	if j.kind == millrace {
 		values = append(values, (syncsAfter-syncsBefore)*100/units)
 	}
-	return values, errors.Join(cpuErr, syncsErr, row.verify(j, int(units)))
+	if row.verify != nil {
+		err = row.verify(j, int(units))
+	}
+	return values, errors.Join(cpuErr, syncsErr, err)
 }
 
 func (row clientRow) command(j *job) (*exec.Cmd, error) {

@@ -41,6 +41,9 @@
 // case is skipped if its language or library is not installed. The servers share the cores with
 // the program, so the table shows the CPU time of both.
 //
+// The library/... cases compare the Go library on Millrace with asynq on Redis, through package
+// messaging and through typed jobs. A worker that stalls is stopped after 20 s.
+//
 // The limit/... cases measure the upper bound set by the client and the disk, using a no-op server (bare.go), and the CPU time
 // of the Raft library alone (bareraft.go).
 //

@@ -24,7 +24,17 @@ type workload struct {
 	callers  int
 	maxUnits int
 	maxTime  time.Duration
+
+	began, ended instant // of the measured part; ended is zero unless the workload sets it
 }
+
+// instant is a reading of the clock and of the CPU time of this process.
+type instant struct {
+	wall time.Time
+	cpu  time.Duration
+}
+
+func now() instant { return instant{time.Now(), cpuTime()} }
 
 func main() {
 	if err := run(context.Background()); err != nil {
@@ -49,15 +59,20 @@ func run(ctx context.Context) error {
 		"connect":           w.connect,
 	}[name]
 	if work == nil {
+		work = w.libraryWorkload(name)
+	}
+	if work == nil {
 		return fmt.Errorf("unknown BENCH_WORKLOAD %q", name)
 	}
-	began := time.Now()
-	cpuBefore := cpuTime()
+	w.began = now()
 	units, err := work(ctx)
 	if err != nil {
 		return err
 	}
-	fmt.Println(units, time.Since(began).Seconds(), (cpuTime() - cpuBefore).Seconds())
+	if w.ended.wall.IsZero() {
+		w.ended = now()
+	}
+	fmt.Println(units, w.ended.wall.Sub(w.began.wall).Seconds(), (w.ended.cpu - w.began.cpu).Seconds())
 	return nil
 }
 
