@@ -68,3 +68,12 @@ func TestScriptsOfLevel6GetTheRepliesOf060(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptsOfLevel7CannotScheduleOnce(t *testing.T) {
+	const script = "return redis.pcall('xq.schedule', 'jobs', 'a', 'once', 'in', 1000, '*', 'f', 'v')"
+	for level, want := range map[uint32]string{7: "syntax error", feature.ScheduleOnce: "1"} {
+		if got := applierAt(level).do("EVAL", script, "0"); !strings.Contains(got, want) {
+			t.Errorf("level %d: %q, want %q", level, got, want)
+		}
+	}
+}

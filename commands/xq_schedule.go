@@ -8,31 +8,33 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// XQ.SCHEDULE key name [NX] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
+// XQ.SCHEDULE key name [NX] [ONCE] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
 var xqSchedule = ParsedAt(Command{
 	Name: "xq.schedule",
-	Syntax: "XQ.SCHEDULE key name [NX] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds]> " +
+	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds]> " +
 		"[EVERY milliseconds [KEEPDUE]] * field value [field value ...]",
 	Summary: "Schedules an entry to be added to a stream, once or repeatedly. Creates the key if it doesn't exist.",
 	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. It keeps its due " +
 		"time if the `CRON` rule and zone are unchanged, or with `KEEPDUE` if the interval is. `EVERY` must be at least 1000. " +
+		"`ONCE` is like `NX`, but also returns 0 while [the name finds the job](jobs.md#scheduled-jobs) that it has added. It excludes `CRON` and `EVERY`. " +
 		"See [cron schedules](queues.md#cron-schedules).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries.",
-	Level: 2,
-	Forms: []Form{{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions}},
-	FormerCheck: func(c *Call, args [][]byte) error {
-		if c.BelowLevel(feature.Cron) && hasCronOptions(args) {
-			return ErrSyntax
-		}
-		return nil
+	Level:   2,
+	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}},
+	Forms: []Form{
+		{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions},
+		{Name: "XQ.SCHEDULE with ONCE", Level: feature.ScheduleOnce, Is: hasOnce, KeepsLevel: true},
 	},
+	FormerCheck: checkFormerSchedule,
 	Arguments: []Argument{
 		KeyArgument, {Name: "name", Type: "string"},
 		{Name: "nx", Type: "pure-token", Token: "NX", Optional: true},
+		{Name: "once", Type: "pure-token", Token: "ONCE", Optional: true, Since: "0.8.0"},
 		{Name: "time", Type: "oneof", Args: []Argument{
 			{Name: "delay", Type: "integer", Token: "IN"}, {Name: "unix-time-milliseconds", Type: "unix-time", Token: "AT"},
 			{Name: "cron", Type: "block", Since: "0.5.0", Args: []Argument{
@@ -52,7 +54,7 @@ var xqSchedule = ParsedAt(Command{
 	Prepare: prepareSchedule,
 }, parseSchedule, runXQSchedule, func(c *Call, o scheduleOptions) bool {
 	s, known := c.quietStream(c.Args[1])
-	return known && s != nil && o.onlyNew && s.Scheduled().Get(o.Name) != nil
+	return known && s != nil && o.isRepeated(s)
 })
 
 const (
@@ -67,6 +69,7 @@ var errCronInScript = errors.New("ERR CRON is not allowed in scripts, because no
 type scheduleOptions struct {
 	scheduled.Entry
 	onlyNew, keepDue bool
+	once             bool   // implies onlyNew
 	from             int64  // 0 without FROM
 	resolved         []byte // the value of resolvedOption, or nil
 }
@@ -84,14 +87,36 @@ func hasCronOptions(args [][]byte) bool {
 	return false
 }
 
+// hasOnce reports whether XQ.SCHEDULE has the option that needs feature.ScheduleOnce.
+func hasOnce(args [][]byte) bool {
+	end := FindWord(args, 3, "*")
+	return end >= 0 && FindWord(args[:end], 3, "once") >= 0 && readScheduleOptions(&optionReader{args: args[3:end]}, 0, true).once
+}
+
+// checkFormerSchedule implements Command.FormerCheck.
+func checkFormerSchedule(c *Call, args [][]byte) (err error) {
+	switch {
+	case c.BelowLevel(feature.Cron) && hasCronOptions(args):
+		return ErrSyntax
+	case c.BelowLevel(feature.ScheduleOnce) && hasOnce(args):
+		_, err = parseScheduleAs(args, 0, false)
+	}
+	return err
+}
+
 // parseSchedule parses the arguments, and copies them into the entry. It does not evaluate a cron rule.
 func parseSchedule(args [][]byte, now int64) (scheduleOptions, error) {
+	return parseScheduleAs(args, now, true)
+}
+
+// parseScheduleAs parses the arguments as a version with or without ONCE does.
+func parseScheduleAs(args [][]byte, now int64, knowsOnce bool) (scheduleOptions, error) {
 	end := FindWord(args, 3, "*")
 	if end < 0 {
 		return scheduleOptions{}, ErrSyntax
 	}
 	r := optionReader{args: args[3:end]}
-	o := readScheduleOptions(&r, now)
+	o := readScheduleOptions(&r, now, knowsOnce)
 	if hasCronOptions(args) {
 		if err := checkCronOptions(&r); err != nil {
 			return o, err
@@ -104,6 +129,9 @@ func parseSchedule(args [][]byte, now int64) (scheduleOptions, error) {
 	if err := r.err(); err != nil {
 		return o, err
 	}
+	if o.once && (o.Cron != nil || o.Every != 0) {
+		return o, errors.New("ERR ONCE cannot be combined with CRON or EVERY")
+	}
 	if tooLarge(fields) {
 		return o, errTooLarge
 	}
@@ -114,11 +142,14 @@ func parseSchedule(args [][]byte, now int64) (scheduleOptions, error) {
 	return o, nil
 }
 
-func readScheduleOptions(r *optionReader, now int64) (o scheduleOptions) {
+func readScheduleOptions(r *optionReader, now int64, knowsOnce bool) (o scheduleOptions) {
 	zone := "UTC"
 	for r.next() {
 		switch {
 		case r.is("nx"):
+			o.onlyNew = true
+		case knowsOnce && r.is("once"):
+			o.once = true
 			o.onlyNew = true
 		case r.is("in"):
 			o.At = r.number(0, math.MaxInt64/2) + now
@@ -197,10 +228,10 @@ func prepareSchedule(args [][]byte, now int64) ([][]byte, error) {
 }
 
 func runXQSchedule(c *Call, o scheduleOptions) error {
-	switch {
-	case c.BelowLevel(feature.Cron) && hasCronOptions(c.Args): // an older version logged it in a transaction
-		return ErrSyntax
-	case o.Cron != nil && c.inScript:
+	if err := checkFormerSchedule(c, c.Args); err != nil { // an older version logged it in a transaction
+		return err
+	}
+	if o.Cron != nil && c.inScript {
 		return errCronInScript
 	}
 	k, s, err := c.streamToChange(c.Args[1])
@@ -209,6 +240,10 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 	}
 	var old *scheduled.Entry
 	if s != nil {
+		if o.isRepeated(s) {
+			c.Out = wire.AppendInt(c.Out, 0)
+			return nil
+		}
 		old = s.Scheduled().Get(o.Name)
 	}
 	if old == nil {
@@ -216,7 +251,7 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 			return err // replacing a scheduled entry needs no additional capacity, but a new one does
 		}
 	}
-	if c.Applying && (old == nil || !o.onlyNew) {
+	if c.Applying {
 		if s == nil {
 			s = c.DB.PutStream(c.Args[1])
 		}
@@ -232,6 +267,14 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 	}
 	c.Out = wire.AppendInt(c.Out, n)
 	return nil
+}
+
+// isRepeated reports whether NX or ONCE keeps the entry from being scheduled.
+func (o *scheduleOptions) isRepeated(s *keyspace.StreamValue) bool {
+	if o.onlyNew && s.Scheduled().Get(o.Name) != nil {
+		return true
+	}
+	return o.once && knowsName(s, o.Name)
 }
 
 // keepsDueOf reports whether the entry inherits the due time of old, which may be nil.

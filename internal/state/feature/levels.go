@@ -108,4 +108,6 @@ const (
 	KeyedStreams     = 7 // A stream can have UNIQUEBY or COMPACTBY.
 	Retry            = 7 // XQ.RETRY.
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
+
+	ScheduleOnce = 8 // XQ.SCHEDULE has ONCE.
 )
