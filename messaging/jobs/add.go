@@ -103,6 +103,7 @@ func (q *Queue) entry(name string, data any, o *Options) (millrace.Entry, error)
 	}
 	if o.ID == "" { // under other producers, so that these IDs do not displace the program's
 		e.ID, e.Producer = rand.Text(), ""
+		e.Once = true
 	}
 	if o.Key != "" {
 		e.Fields = append(e.Fields, fieldKey, o.Key)

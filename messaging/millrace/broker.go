@@ -55,6 +55,7 @@ type Broker struct {
 	sharer sharer
 	warned sync.Map                  // see warnOnce
 	slow   atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
+	onceAt atomic.Int64              // the Unix time until which the server is assumed to lack ONCE
 
 	mu         sync.Mutex
 	server     *capabilities     // nil if not known yet

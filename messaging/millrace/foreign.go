@@ -22,6 +22,9 @@ type Entry struct {
 	ID, Producer string
 	Delay, Every time.Duration
 	Cron, Zone   string
+	// Once promises that no other entry ever has this ID. With Delay, Millrace 0.8 then recognizes a
+	// repeated call for as long as it knows the job, and not only until the job is due.
+	Once bool
 }
 
 // AddEntry makes a single attempt to add or schedule an entry, and returns its entry ID or the name of
@@ -49,7 +52,7 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 
 	if when := e.timing(); when != nil {
 		id = e.ID
-		err = b.Failure(b.client.Do(ctx, slices.Concat([]any{"XQ.SCHEDULE", e.Topic, e.ID}, when, []any{"*"}, fields)...).Err())
+		err = b.Failure(b.scheduleEntry(ctx, &e, slices.Concat(when, []any{"*"}, fields)))
 	} else {
 		add := addCommand(e.Topic, cmp.Or(e.Producer, producer(e.ID)), e.ID, fields, l.addOptions()...)
 		id, err = b.addOne(ctx, e.Topic, l, add)
@@ -64,6 +67,20 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 		err = markUncertain(err, b.window())
 	}
 	return "", b.explain(ctx, err, slices.Values([][]any{fields}))
+}
+
+// scheduleEntry runs XQ.SCHEDULE, with ONCE if the entry allows it and the server has it. Without
+// ONCE, a node that was frozen can run an abandoned attempt after its retry has become due.
+func (b *Broker) scheduleEntry(ctx context.Context, e *Entry, args []any) error {
+	command := []any{"XQ.SCHEDULE", e.Topic, e.ID}
+	if e.Once && !e.recurs() && time.Now().Unix() >= b.onceAt.Load() {
+		err := b.client.Do(ctx, slices.Concat(command, []any{"ONCE"}, args)...).Err()
+		if !isTooOld(err) {
+			return err
+		}
+		b.onceAt.Store(time.Now().Add(time.Minute).Unix())
+	}
+	return b.client.Do(ctx, slices.Concat(command, args)...).Err()
 }
 
 func (e *Entry) recurs() bool { return e.Cron != "" || e.Every != 0 }
