@@ -257,6 +257,7 @@ type Command struct {
 	// modify args, which may be invalid.
 	Shorten     func(args [][]byte) [][]byte
 	spaceAdvice string // see WithSpaceAdvice
+	returnsData bool   // set by the table
 	// CoversDatabase is set if the command has no keys, and works on all keys of the selected database.
 	CoversDatabase bool
 	// Scripts is set if the command runs a script. The request must then carry the restrictions that the node and the user place on

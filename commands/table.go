@@ -64,6 +64,7 @@ func (t *Table) register(c, container *Command) {
 		k := &c.Keys[i]
 		k.access, k.routedOnly = accessOf(k.Flags), slices.Contains(k.Flags, NotKey)
 	}
+	c.returnsData = returnsData(c)
 }
 
 // Commands returns all top-level commands. Subcommands are in the Sub field of their parent. The caller must not change the slice.

@@ -31,7 +31,7 @@ func spanCommands() []*Command {
 		{Name: SpanRange, Class: Read, Keys: ends, Run: runSpanRange},
 		{Name: SpanWait, Class: Read, Keys: ends, Run: onSpan((*span).awaitEntry), MayBlock: func([][]byte) bool { return true }},
 		{
-			Name: SpanRead, Keys: ends, Run: runSpanRead, Quiet: quietSpanRead, Prefetch: prefetchSpanRead,
+			Name: SpanRead, Keys: ends, Run: runSpanRead, Quiet: quietSpanRead, Prefetch: prefetchSpanRead, returnsData: true,
 			MayBlock: func(args [][]byte) bool { return mayBlock(args[2:]) },
 			stores:   func(args [][]byte) [][]byte { return consumerOfRead(args[2:]) },
 		},

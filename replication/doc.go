@@ -127,7 +127,8 @@
 //
 // A connection's pipeline can arrive as one request, which is logged as a transaction (sequence.go). A blocking command in it never
 // waits: the sequence ends before it on every replica, and the client's session submits it again by itself. Waiters
-// that the sequence wakes are served between its commands (sequence_waiters.go).
+// that the sequence wakes are served between its commands (sequence_waiters.go). It ends early if its replies are large
+// (sequence_replies.go).
 //
 // # Reads
 //

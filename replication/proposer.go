@@ -386,6 +386,9 @@ func (p *proposer) nextBatch() *batch {
 		b.reqs = append(b.reqs, r)
 		p.reqs[p.first] = nil
 		p.first++
+		if r.Sequence && r.logged() {
+			p.state.limitReplies(r)
+		}
 		if r.logged() {
 			p.reserveFor(b, r)
 		}

@@ -75,7 +75,7 @@ func (re *reader) readExec(r *Request, timeMs int64, piggybacked bool, t *notifi
 		return ReadDone
 	}
 	begin := len(t.list)
-	if !re.readUnit(r.Exec, r.To, timeMs, piggybacked, t) {
+	if _, ok := re.readUnit(r.Exec, r.To, timeMs, piggybacked, t); !ok {
 		return ReadExpired
 	}
 	t.answerExec(r.To, begin, wire.AppendSimple(nil, "OK"))
@@ -83,21 +83,22 @@ func (re *reader) readExec(r *Request, timeMs int64, piggybacked bool, t *notifi
 }
 
 // readUnit answers all of the reads, or none if one of them cannot complete now. Their notifications
-// accompany the reply to the whole request, which has the Replier to.
-func (re *reader) readUnit(reads []*Request, to Replier, timeMs int64, piggybacked bool, t *notifier) bool {
+// accompany the reply to the whole request, which has the Replier to. size is the sum of the replies.
+func (re *reader) readUnit(reads []*Request, to Replier, timeMs int64, piggybacked bool, t *notifier) (size int, ok bool) {
 	replies := make([][]byte, len(reads))
 	for i, c := range reads {
 		reply, wait, outcome := re.state.machine.Read(c, timeMs, piggybacked, nil)
 		if outcome != ReadDone || wait != nil {
-			return false
+			return 0, false
 		}
 		replies[i] = reply
+		size += len(reply)
 	}
 	for i, c := range reads {
 		t.add(to, c.Caused)
 		c.To.Fill(Ran, replies[i])
 	}
-	return true
+	return size, true
 }
 
 // readNow runs reads until one cannot complete immediately. It returns the number of completed reads and the outcome of the next. It

@@ -107,11 +107,16 @@ func (r *Request) detach(from *Request) {
 }
 
 // readSequence runs a sequence without logging it. It ends before the first unit that would block,
-// is long, or needs the log. For a sequence with writes, that is the first: see stopsAtOnce.
+// is long, needs the log, or follows large replies. For a sequence with writes, that is the first: see stopsAtOnce.
 func (re *reader) readSequence(r *Request, timeMs int64, piggybacked bool, notes *notifier) {
-	begin := len(notes.list)
+	begin, total := len(notes.list), 0
 	r.KeepWhile(func(unit []*Request) bool {
-		return r.Kind != Change && re.readUnit(unit, r.To, timeMs, piggybacked, notes)
+		if r.Kind == Change || total >= maxSequenceReplies {
+			return false
+		}
+		size, ok := re.readUnit(unit, r.To, timeMs, piggybacked, notes)
+		total += size
+		return ok
 	})
 	notes.answerExec(r.To, begin, wire.AppendSimple(nil, "OK"))
 }

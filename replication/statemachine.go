@@ -56,7 +56,7 @@ type Tenured interface {
 	SetTenure(since int64, ended bool)
 }
 
-// Admitting is a StateMachine that can reject a transaction before any of its commands runs.
+// Admitting is a StateMachine that can examine and reject a transaction before any of its commands runs.
 type Admitting interface {
 	// Rejects is called like Read. It returns the reply to the whole transaction if one of its commands must not run, and otherwise nil.
 	Rejects(command *Request) []byte
@@ -65,6 +65,10 @@ type Admitting interface {
 	TransactionNote(commands []*Request, level uint32) []byte
 	// RejectsNote is like Rejects, for such a note.
 	RejectsNote(note []byte, timeMs int64) []byte
+	// ReturnsData reports whether the size of a command's reply may depend on the state, which it must not use.
+	ReturnsData(command *Request) bool
+	// ReplySize is called like Read, and estimates the bytes of such a reply.
+	ReplySize(command *Request, timeMs int64) int64
 }
 
 // Maintainer is a StateMachine with time-driven work, such as key expiry. Its methods are called like Read.

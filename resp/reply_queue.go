@@ -23,6 +23,10 @@ type replyQueue struct {
 	out      output // bytes that are ready to be sent
 	writing  int    // bytes removed from out but not yet sent
 
+	// batched is how many unsent bytes the client would have read by now, had its commands not run as a
+	// sequence. They do not count toward the output limit. unitStart is gathered at the last beginUnit.
+	batched, unitStart int
+
 	// hold is set if all messages must be added to held, because the running command's reply confirms
 	// their subscription and must be sent first.
 	hold bool
@@ -142,7 +146,21 @@ func (q *replyQueue) gather(n int) bool {
 }
 
 // endGather stops counting a transaction's replies, because EXEC's slot is about to be filled.
-func (q *replyQueue) endGather() { q.gathered = 0 }
+func (q *replyQueue) endGather() { q.gathered, q.unitStart = 0, 0 }
+
+// beginUnit is called before the first reply of each command or transaction in a sequence.
+func (q *replyQueue) beginUnit() {
+	q.batched += q.gathered - q.unitStart
+	q.unitStart = q.gathered
+}
+
+// backlog returns the unsent bytes that count toward the output limit.
+func (q *replyQueue) backlog() int64 {
+	if q.notReading.ahead {
+		return int64(q.unsent())
+	}
+	return int64(max(q.unsent()-q.batched, 0))
+}
 
 // addPart sends a part of the reply of the first slot. It returns false if the queue overflows.
 func (q *replyQueue) addPart(sl *slot, part []byte) bool {
@@ -313,8 +331,9 @@ func (q *replyQueue) writeSize(bytes int) int {
 // sent records that n bytes of the block from next were written. The queue must not be closed.
 func (q *replyQueue) sent(n int) {
 	q.writing -= n
+	q.batched = min(max(q.batched-n, 0), q.unsent())
 	q.notReading.since, q.notReading.ahead = time.Time{}, false
-	q.soft.sent(int64(q.unsent()), q.limit())
+	q.soft.sent(q.backlog(), q.limit())
 	q.wakeParts()
 }
 
@@ -353,7 +372,7 @@ func (q *replyQueue) fits(n int) bool {
 	if hard == 0 {
 		hard = maxOutput
 	}
-	return int64(q.unsent()+n) <= hard
+	return q.backlog()+int64(n) <= hard && int64(q.unsent()+n) <= max(hard, maxOutput)
 }
 
 // admit reports whether n more bytes may be added. If they exceed the limit, the queue overflows.
@@ -366,7 +385,7 @@ func (q *replyQueue) admit(n int) bool {
 
 // enforceSoftLimit overflows the queue if it has been above the soft limit for too long.
 func (q *replyQueue) enforceSoftLimit(now time.Time) (overdue bool) {
-	overdue = q.soft.expired(int64(q.unsent()), q.limit(), now)
+	overdue = q.soft.expired(q.backlog(), q.limit(), now)
 	if overdue {
 		q.overflow()
 	}
@@ -400,7 +419,8 @@ func (q *replyQueue) enforceReading(now time.Time, throttleAt int) {
 func (q *replyQueue) overflow() {
 	q.aborted, q.overflowed = true, true
 	q.out.drop()
-	q.kept, q.gathered, q.held, q.lastMessage = 0, 0, nil, nil
+	q.kept, q.batched, q.held, q.lastMessage = 0, 0, nil, nil
+	q.endGather()
 	for sl := q.slots.head; sl != nil; sl = sl.next {
 		sl.reply, sl.trailing = nil, nil
 	}

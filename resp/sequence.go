@@ -48,6 +48,9 @@ func (m member) Fill(o replication.Outcome, reply []byte) {
 		s.replies.abort()
 	}
 	s.replies.noteSize(len(reply))
+	if m.req.Step.Has(replication.Begins) {
+		s.replies.beginUnit()
+	}
 	if s.replies.gather(len(reply)) || commands.IsError(reply) { // even a lost client's command may need a retry
 		m.reply = append(m.reply, reply...)
 	}

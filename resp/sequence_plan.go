@@ -43,6 +43,9 @@ type sequencePlan struct {
 	units   int  // the units among the members
 	slots   int  // the requests so far, including those that need no partition
 	caching bool // clientTracking.caching after them
+	// The partition cannot foresee replies that return the data of unfinished writes. written is the size
+	// of the largest such write, and echoed the most that the members could return of it.
+	written, echoed int
 
 	writes    bool
 	scripts   bool
@@ -60,6 +63,7 @@ func (p *sequencePlan) build(first *slot) bool {
 		return false
 	}
 	p.level = s.server.options.Level()
+	p.written = s.base.bytes + s.fresh.bytes
 	p.members = make([]*replication.Request, 0, min(s.ahead.count, 256))
 	for sl := first; sl != nil && !p.isFull(); {
 		last, before := endOfUnit(sl), *p
@@ -86,7 +90,9 @@ func endOfUnit(sl *slot) *slot {
 
 func (p *sequencePlan) isFull() bool {
 	s := p.session
-	return p.units > 1 && (s.ahead.window > 0 && p.slots >= s.ahead.window || len(p.members)*s.base.replySize >= maxAwaitedReplies)
+	windowIsFull := s.ahead.window > 0 && p.slots >= s.ahead.window
+	expected := max(len(p.members)*s.base.replySize, p.echoed)
+	return p.units > 1 && (windowIsFull || expected >= maxAwaitedReplies)
 }
 
 func (p *sequencePlan) kind() replication.Kind {
@@ -232,6 +238,10 @@ func (p *sequencePlan) addMember(sl, replyOf *slot) bool {
 		sl.req.Client, sl.req.Tracks = replyOf, s.track.tracks(cmd, p.caching)
 	}
 	p.members = append(p.members, &sl.req)
+	if cmd.ReturnsData() {
+		p.echoed += p.written
+	}
+	p.written = max(p.written, sl.size)
 	p.writes = p.writes || cmd.Class == commands.Log
 	p.scripts = p.scripts || cmd.Scripts
 	return true

@@ -162,6 +162,18 @@ func (m Machine) RejectsNote(note []byte, timeMs int64) []byte {
 	return m.Commands.Oversized(note, timeMs)
 }
 
+// ReturnsData implements replication.Admitting.
+func (m Machine) ReturnsData(r *replication.Request) bool {
+	return r.Op.(*commands.Command).ReturnsData()
+}
+
+// ReplySize implements replication.Admitting.
+func (m Machine) ReplySize(r *replication.Request, timeMs int64) int64 {
+	q := commandOf(r)
+	q.Proto, q.InExec = r.Proto, r.InExec
+	return m.Commands.ReplySize(q, timeMs)
+}
+
 func (m Machine) Changed() bool { return m.Commands.Changed() }
 
 func (m Machine) Ready() ([]blocking.Signal, bool) { return m.Commands.Ready() }
