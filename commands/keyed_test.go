@@ -236,9 +236,28 @@ var compactionStories = map[string]string{
 		XACK jobs g 3
 		XTRIM jobs MINID 4 ACKED
 		XQ.SET jobs MAXLEN 0 ACKED
-		XACK jobs g 5
-		XQ.LATEST jobs a b c d e => [nil, ["2-0", ["k", "b"]], nil, ["4-0", ["k", "d"]], nil]
+		XACK jobs g 2
+		~
+		XQ.LATEST jobs a b c d e => [nil, nil, nil, ["4-0", ["k", "d"]], ["5-0", ["k", "e"]]]
 		XQ.INFO jobs => "keys", 2,`,
+	"retention deletes no entry before an older one": `
+		XADD jobs 1 k z
+		XADD jobs 2 k a
+		XADD jobs 3 k a deleted 1
+		XADD jobs 4 k b
+		XADD jobs 5 k b
+		XQ.ALTER jobs MAXAGE 1000 ACKED
+		ALL c
+		XQ.NACK jobs g c FATAL IDS 1 2
+		XACK jobs g 1 3 4 5
+		~
+		XRANGE jobs - + => [["2-0", ["k", "a"]], ["3-0", ["k", "a", "deleted", "1"]], ["5-0"
+		XADD jobs 6 k c
+		PASS 61000
+		XLEN jobs => 4
+		XACK jobs g 2
+		~
+		XRANGE jobs - + => [["6-0"`,
 	"a new field is indexed first": `
 		XADD jobs 1 k a j x
 		XADD jobs 2 k b j x deleted 1
@@ -287,6 +306,16 @@ var compactionStories = map[string]string{
 
 func TestCompaction(t *testing.T) {
 	playKeyedStories(t, "COMPACTBY k COMPACTAFTER 5000 TOMBSTONE deleted", compactionStories)
+}
+
+func TestRetentionOfACompactedStreamReplaysAsBefore(t *testing.T) {
+	queueWith(t, feature.RetentionInOrder-1, "", "").expect(t, `
+		XQ.SET jobs COMPACTBY k MAXLEN 0 ACKED
+		XADD jobs 1 k a
+		XADD jobs 2 k b
+		ALL c
+		XACK jobs g 2
+		XLEN jobs => 1`)
 }
 
 func playKeyedStories(t *testing.T, settings string, stories map[string]string) {

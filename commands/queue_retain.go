@@ -5,8 +5,11 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -122,6 +125,11 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 		if s.NumGroups() == 0 {
 			break // without groups, no entry has been acknowledged
 		}
+		if retainsInOrder(c, s) {
+			t.Limit = -1 // the default, as for the other streams
+			removed += trimEntries(c, s, t, lastUnneeded(s), func(streams.ID) bool { return true })
+			continue
+		}
 		removed += trimStream(c, s, &trimOptions{Trim: t, refs: onlyAcked})
 	}
 	if removed > 0 {
@@ -140,6 +148,26 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 		at = max(at, c.Now+retainEvery)
 	}
 	s.RequestMaintenance(at)
+}
+
+// retainsInOrder reports whether ACKED retention may delete only the oldest entries. In a compacted stream,
+// an entry that outlasted a later one of its key would revive the key, or its former value.
+func retainsInOrder(c *Call, s *keyspace.StreamValue) bool {
+	return c.Level >= feature.RetentionInOrder && s.Index() != nil && s.Index().Compacts
+}
+
+// lastUnneeded returns the ID up to which every group has acknowledged or passed all entries.
+func lastUnneeded(s *keyspace.StreamValue) streams.ID {
+	last := newStreamRefs(s).delivered
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		g.Ascend(s.FirstID(), func(p groups.Pending) bool {
+			before, _ := p.ID.Prev()
+			last = topic.Lower(last, before)
+			return false
+		})
+		return true
+	})
+	return last
 }
 
 // noteTrimmed marks the key as modified and emits the xtrim event.
@@ -167,6 +195,10 @@ func dropAcked(c *Call, name []byte, s *keyspace.StreamValue, ids []streams.ID) 
 	for _, id := range ids {
 		over := r.MaxLen >= 0 && s.Len() > uint64(r.MaxLen) || r.MaxBytes >= 0 && s.EntryBytes() > r.MaxBytes ||
 			r.MaxAge >= 0 && id.Ms < uint64(max(0, c.Now-r.MaxAge))
+		if over && retainsInOrder(c, s) {
+			s.RequestMaintenance(c.Now)
+			return
+		}
 		if over && !refs.referenced(id) && !s.Lost(id, streams.PackIDs) {
 			s.Drop(id)
 			recordTrimmed(c, s, id)

@@ -109,5 +109,6 @@ const (
 	Retry            = 7 // XQ.RETRY.
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 
-	ScheduleOnce = 8 // XQ.SCHEDULE has ONCE.
+	ScheduleOnce     = 8 // XQ.SCHEDULE has ONCE.
+	RetentionInOrder = 8 // On a compacted stream, ACKED retention stops at the first entry that a group needs.
 )
