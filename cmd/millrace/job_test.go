@@ -160,6 +160,18 @@ func TestJobIsFoundBeforeTheFirstWorker(t *testing.T) {
 	})
 }
 
+func TestSettingsThatDeleteKeysAreExplained(t *testing.T) {
+	const loses = "this lets MAXAGE delete latest entries too"
+	playJobRows(t, []jobRow{
+		{"XADD rows * id 1 gone false; XADD rows * id 2 gone false; XADD rows * id gone", 64, "stream set rows --compact-by id --tombstone gone",
+			"field id, and each key whose latest entry has the field gone, even with an empty or false value (such tombstones are 2 of the newest 3 entries)"},
+		{"XQ.ALTER rows COMPACTBY id", 0, "stream set rows --max-age 24h", "warning: " + loses},
+		{"", 0, "stream info rows", "max-age"},
+		{"", 64, "stream set rows --max-len 1", "deletes 2 of 3 entries, and lets MAXLEN delete latest entries too"},
+		{"", 0, "stream create feed --compact-by id --max-age 24h", "warning: " + loses},
+	})
+}
+
 func TestKeyedStreams(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"", 1, "stream get q a", "is not compacted"},

@@ -42,7 +42,7 @@ func newStreamCreate() *cobra.Command {
 	c.own.Flags.Var(numberFlag(&shards, 1, topic.MaxShards), "shards", "create a topic with this many shards, a power of two")
 	key := c.own.Flags.String("key-field", "", "create a topic in which this `field` selects the shard")
 	settings := newSettingFlags(queueopts.Stream)
-	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+	return c.asks().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		change, err := settings.parse()
 		if err != nil {
 			return nil, err

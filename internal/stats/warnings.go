@@ -23,6 +23,12 @@ type GroupWarning struct {
 	HoldsCompaction bool `json:"holds_compaction,omitempty"`
 	// DisablesUnique is set if the group filters on another field than that of UNIQUEBY.
 	DisablesUnique bool `json:"disables_unique,omitempty"`
+	// ReordersKey is the COMPACTBY field, if the group is a work queue that does not keep the order of its values.
+	ReordersKey display.Text `json:"reorders_key,omitempty"`
+	// TrimsUnique is MAXLEN or MAXBYTES, if that can delete a job that has just absorbed a request. It needs no group.
+	TrimsUnique string `json:"trims_unique,omitempty"`
+	// TrimsKeys is a retention limit of a compacted stream, which deletes latest entries too. It needs no group.
+	TrimsKeys string `json:"trims_keys,omitempty"`
 }
 
 // MergeGroupWarnings sorts the warnings in place, and adds up those of a topic's shards.
@@ -34,6 +40,9 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		to.Outdated = to.Outdated || from.Outdated
 		to.HoldsCompaction = to.HoldsCompaction || from.HoldsCompaction
 		to.DisablesUnique = to.DisablesUnique || from.DisablesUnique
+		to.ReordersKey = cmp.Or(to.ReordersKey, from.ReordersKey)
+		to.TrimsUnique = cmp.Or(to.TrimsUnique, from.TrimsUnique)
+		to.TrimsKeys = cmp.Or(to.TrimsKeys, from.TrimsKeys)
 		to.ZeroLimits = cmp.Or(to.ZeroLimits, from.ZeroLimits)
 		to.RetentionBlockedBy = cmp.Or(to.RetentionBlockedBy, from.RetentionBlockedBy)
 	})

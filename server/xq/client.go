@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 
@@ -46,6 +47,20 @@ func (c Client) Report(into any, subcommand string, args ...any) error {
 // Count returns the number of entries between two bounds, which are as in XRANGE.
 func (c Client) Count(stream, from, to string) (int, error) {
 	return c.Do("MILLRACE", "COUNT", stream, from, to).Int()
+}
+
+// NewestFields returns the field names of each of a stream's newest n entries.
+func (c Client) NewestFields(stream string, n int) ([][]string, error) {
+	entries, err := c.Do("XREVRANGE", stream, "+", "-", "COUNT", n).Slice()
+	names := make([][]string, len(entries))
+	for i, e := range entries {
+		_, texts := redisconn.Entry(e)
+		for pair := range slices.Chunk(texts, 2) {
+			name, _ := pair[0].(string)
+			names[i] = append(names[i], name)
+		}
+	}
+	return names, err
 }
 
 // Range runs XQ.RANGE. next is empty at the end of the range.

@@ -80,7 +80,7 @@ func (a *Admin) Join(ctx context.Context, stream, group string, settings Setting
 	}
 	// Killed workers leave their consumers behind. Redis lacks the setting, and the user may lack the right.
 	_ = a.sendChange(ctx, Settings{Set: []display.Text{"CONSUMERIDLE", "3600000"}}, stream, "GROUP", group)
-	unasked := Admin{a.Session, func(string) error { return nil }}
+	unasked := Admin{Session: a.Session, Confirm: func(string) error { return nil }}
 	if _, err := unasked.SetGroup(ctx, stream, group, settings); err != nil {
 		return a.undoCreate(ctx, stream, group, err)
 	}

@@ -133,6 +133,9 @@ func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyFi
 	}
 	isTopic := shards != 0 || keyField != ""
 	err := a.checkNewStream(ctx, name, isTopic, keyField, settings)
+	if lost := overview.LostKeys(nil, settings.Set); err == nil && lost != "" {
+		err = a.Warn(lost)
+	}
 	if err != nil {
 		return Done{}, err
 	}
@@ -181,9 +184,15 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 			info, err := a.XQ(ctx).Info(name)
 			return info.Bytes, err
 		},
+		Newest: func(n int) ([][]string, error) { return a.XQ(ctx).NewestFields(name, n) },
 	})
-	if excess != "" {
+	switch lost := overview.LostKeys(s.Settings, next); {
+	case excess != "" && lost != "":
+		err = a.Confirm("deletes " + excess + ", and " + lost)
+	case excess != "":
 		err = a.Confirm("deletes " + excess)
+	case lost != "":
+		err = a.Warn(lost)
 	}
 	if err != nil {
 		return Done{}, err

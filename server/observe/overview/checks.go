@@ -115,6 +115,12 @@ var checks = []check{
 		return when(w.DisablesUnique, "turns off UNIQUEBY for its stream, because it filters on another field",
 			"Every XADD adds a job. Remove that FILTER, or give the group its own stream.")
 	})},
+	{"compaction-unordered", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		field := w.ReordersKey.Short()
+		return when(w.ReordersKey != "", "is a work queue on a compacted stream, but is not ordered by "+field,
+			"A retry can arrive after a later change or deletion of its key, and undo it. Use XQ.ALTER to set ORDERBY "+field+" on the group.")
+	})},
+	{"unique-trimmed", warning, (*Report).checkTrimmedUnique},
 	{"archive-gap", warning, (*Report).checkArchiveGap},
 	{"backup-late", warning, (*Report).checkBackups},
 	{"backup-left", warning, eachNode(func(_ *Report, n *Node) Finding {

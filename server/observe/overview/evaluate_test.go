@@ -196,6 +196,12 @@ func TestFindings(t *testing.T) {
 		{"compaction-held", "s / g holds back compaction", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", HoldsCompaction: true}}
 		}, none},
+		{"compaction-unordered", "s / g is a work queue on a compacted stream, but is not ordered by sku", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", ReordersKey: "sku"}}
+		}, none},
+		{"unique-trimmed", "s can lose new requests, because it has UNIQUEBY, and MAXLEN without ACKED", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", TrimsUnique: "MAXLEN"}}
+		}, none},
 		{"unique-disabled", "s / g turns off UNIQUEBY", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", DisablesUnique: true}}
 		}, none},

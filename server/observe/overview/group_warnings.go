@@ -60,3 +60,15 @@ func (r *Report) checkBlockedRetention() {
 		r.add(f)
 	}
 }
+
+func (r *Report) checkTrimmedUnique() {
+	for _, w := range r.GroupWarnings {
+		if w.TrimsUnique != "" {
+			r.add(Finding{
+				About: w.Stream.Short(), Database: w.Database, Stream: w.Stream,
+				Says: "can lose new requests, because it has UNIQUEBY, and " + w.TrimsUnique + " without ACKED",
+				More: "A waiting job can be trimmed just after it has absorbed a request. Use XQ.ALTER to add ACKED.",
+			})
+		}
+	}
+}

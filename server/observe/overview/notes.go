@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // notes returns the advice for a report. Unlike a finding, a note describes a valid configuration.
@@ -22,7 +23,24 @@ func (r *Report) notes() (notes []string) {
 				"a scheduled backup, so a damaged file loses entries. "+r.backupAdvice())
 		}
 	}
+	if note := r.trimmedKeysNote(); note != "" {
+		notes = append(notes, note)
+	}
 	return notes
+}
+
+// trimmedKeysNote names the first compacted stream that has a retention limit, or returns "".
+func (r *Report) trimmedKeysNote() string {
+	limited := slices.DeleteFunc(slices.Clone(r.GroupWarnings), func(w stats.GroupWarning) bool { return w.TrimsKeys == "" })
+	if len(limited) == 0 {
+		return ""
+	}
+	note := "The compacted stream " + limited[0].Stream.Short() + " has " + limited[0].TrimsKeys + ", so keys that rarely change lose their values. " +
+		"To keep every key, use XQ.ALTER to UNSET its retention limits."
+	if len(limited) > 1 {
+		note += " This also applies to " + display.Count(len(limited)-1, "other stream", "other streams") + "."
+	}
+	return note
 }
 
 // upgradeGains says what the newest feature level would change on a node, or returns "" if it has that level.

@@ -11,12 +11,14 @@ import (
 func TestNotesAreNotWarnings(t *testing.T) {
 	cold := stats.ColdEntries{Files: 5e6}
 	for name, row := range map[string]struct {
-		node   overview.Node
-		voters []string // nil for a standalone node
-		want   string
+		node     overview.Node
+		voters   []string // nil for a standalone node
+		warnings []stats.GroupWarning
+		want     string
 	}{
 		"current level":           {node: overview.Node{Level: 7}},
 		"previous level":          {node: overview.Node{Level: 6}, want: "cancelled by its name"},
+		"limit on keys":           {warnings: []stats.GroupWarning{{Stream: "s", TrimsKeys: "MAXAGE"}}, want: "compacted stream s has MAXAGE"},
 		"unknown level":           {},
 		"older level":             {node: overview.Node{Level: 5}, want: "millrace cluster upgrade"},
 		"older level in cluster":  {node: overview.Node{Level: 5}, voters: []string{"a"}},
@@ -28,7 +30,7 @@ func TestNotesAreNotWarnings(t *testing.T) {
 	} {
 		row.node.ID, row.node.State, row.node.Known = "a", "up", true
 		r := overview.Report{
-			Standalone: row.voters == nil, Nodes: []overview.Node{row.node},
+			Standalone: row.voters == nil, Nodes: []overview.Node{row.node}, GroupWarnings: row.warnings,
 			Leaders: []overview.Leader{{Node: "a", Voters: row.voters}},
 		}
 		r.Evaluate()

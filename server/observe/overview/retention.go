@@ -15,34 +15,73 @@ import (
 type Measure struct {
 	CountBefore func(time.Time) (entries int, err error)
 	Bytes       func() (int64, error)
+	// Newest returns the field names of each of the newest n entries.
+	Newest func(n int) ([][]string, error)
 }
 
 // Excess describes the entries that retention settings would delete now, such as "491 of 501 entries".
 // It returns "" only if there are certainly none.
 func (s *Stream) Excess(settings []display.Text, m Measure) string {
-	parts := []string{s.beyondLimits(settings, m), s.compacted(settings)}
+	parts := []string{s.beyondLimits(settings, m), s.compacted(settings, m)}
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", and ")
 }
 
 // compacted describes the entries that a new COMPACTBY or TOMBSTONE, or a shorter COMPACTAFTER, deletes, or returns "".
-func (s *Stream) compacted(settings []display.Text) string {
-	isNew := func(token display.Text) (display.Text, bool) {
+func (s *Stream) compacted(settings []display.Text, m Measure) string {
+	changes := func(token display.Text) bool {
 		was, _ := queueopts.Get(s.Settings, token)
 		is, set := queueopts.Get(settings, token)
-		if !set || slices.Equal(was, is) || s.Length == 0 {
-			return "", false
-		}
-		return is[0], true
+		return set && !slices.Equal(was, is) && s.Length > 0
 	}
-	if field, ok := isNew("COMPACTBY"); ok {
-		return "all but the latest entry for each value of the field " + field.Short()
+	var parts []string
+	key, _ := queueopts.Get(settings, "COMPACTBY")
+	if changes("COMPACTBY") {
+		parts = append(parts, "all but the latest entry for each value of the field "+key[0].Short())
 	}
-	if field, ok := isNew("TOMBSTONE"); ok {
-		return "each key whose latest entry has the field " + field.Short()
+	if field, set := queueopts.Get(settings, "TOMBSTONE"); set && (changes("TOMBSTONE") || changes("COMPACTBY")) {
+		parts = append(parts, "each key whose latest entry has the field "+field[0].Short()+", even with an empty or false value"+sampleOf(field[0], m))
+	}
+	if parts != nil {
+		return strings.Join(parts, ", and ")
 	}
 	_, compacts := queueopts.Get(settings, "COMPACTBY")
 	if after := compactAfter(settings); compacts && after < compactAfter(s.Settings) && s.Length > 0 {
 		return "the replaced entries that are older than " + display.Short(after.Seconds())
+	}
+	return ""
+}
+
+// tombstoneSample is the number of entries that sampleOf examines.
+const tombstoneSample = 100
+
+// sampleOf says how many of the newest entries have a field, or returns "" if they cannot be read.
+func sampleOf(field display.Text, m Measure) string {
+	entries, err := m.Newest(tombstoneSample)
+	if err != nil || len(entries) == 0 {
+		return ""
+	}
+	n := 0
+	for _, names := range entries {
+		if slices.Contains(names, string(field)) {
+			n++
+		}
+	}
+	return " (such tombstones are " + display.Number(int64(n)) + " of the newest " + display.Count(len(entries), "entry", "entries") + ")"
+}
+
+// LostKeys describes what a change from the settings old to next makes a compacted stream lose later on. It
+// returns "" unless the change adds or tightens a retention limit, or compacts a stream that has one.
+func LostKeys(old, next []display.Text) string {
+	_, compacted := queueopts.Get(old, "COMPACTBY")
+	if _, compacts := queueopts.Get(next, "COMPACTBY"); !compacts {
+		return ""
+	}
+	for _, token := range []display.Text{"MAXLEN", "MAXBYTES", "MAXAGE"} {
+		was, had := limitOf(old, token)
+		is, has := limitOf(next, token)
+		if has && (!compacted || !had || is < was) {
+			return "lets " + string(token) + " delete latest entries too, so keys that rarely change lose their values"
+		}
 	}
 	return ""
 }

@@ -91,15 +91,24 @@ func TestRetentionThatCannotTakeEffectIsReported(t *testing.T) {
 }
 
 func TestGroupThatHindersAKeyedStreamIsReported(t *testing.T) {
-	const compacted = "XQ.SET jobs COMPACTBY k COMPACTAFTER 0\n"
+	const compacted = "XQ.ALTER jobs GROUP g EXCLUSIVE\nXQ.SET jobs COMPACTBY k COMPACTAFTER 0\n"
+	const lasting = "XQ.SET jobs COMPACTBY k COMPACTAFTER 9000000000000\n"
 	for lines, want := range map[string]stats.GroupWarning{
-		compacted + "~":                                                  {Stream: "jobs", Group: "g", HoldsCompaction: true},
-		compacted + "ALL c\nXACK jobs g 2 3\n~":                          {Stream: "jobs", Group: "g", HoldsCompaction: true},
-		compacted + "~\nALL c\nXACK jobs g 1\n~":                         {},
-		compacted + "~\nXGROUP DESTROY jobs g":                           {},
-		"XQ.SET jobs COMPACTBY k COMPACTAFTER 9000000000000\n~":          {},
-		"XQ.SET jobs UNIQUEBY k\nXQ.ALTER jobs GROUP g FILTER k a":       {},
-		"XQ.SET jobs UNIQUEBY k\nXQ.ALTER jobs GROUP g FILTER country a": {Stream: "jobs", Group: "g", DisablesUnique: true},
+		compacted + "~":                                                    {Stream: "jobs", Group: "g", HoldsCompaction: true},
+		compacted + "ALL c\nXACK jobs g 2 3\n~":                            {Stream: "jobs", Group: "g", HoldsCompaction: true},
+		compacted + "~\nALL c\nXACK jobs g 1\n~":                           {},
+		compacted + "~\nXGROUP DESTROY jobs g":                             {},
+		lasting + "XQ.ALTER jobs GROUP g ORDERBY k\n~":                     {},
+		lasting + "XQ.SET jobs GROUP g":                                    {},
+		lasting + "~":                                                      {Stream: "jobs", Group: "g", ReordersKey: "k"},
+		lasting + "XQ.ALTER jobs GROUP g ORDERBY other":                    {Stream: "jobs", Group: "g", ReordersKey: "k"},
+		lasting + "XQ.SET jobs GROUP g\nXQ.ALTER jobs MAXBYTES 9000 ACKED": {Stream: "jobs", TrimsKeys: "MAXBYTES"},
+		"XQ.SET jobs UNIQUEBY k MAXLEN 9":                                  {Stream: "jobs", TrimsUnique: "MAXLEN"},
+		"XQ.SET jobs UNIQUEBY k MAXBYTES 9000 MAXAGE 9000000000000":        {Stream: "jobs", TrimsUnique: "MAXBYTES"},
+		"XQ.SET jobs UNIQUEBY k MAXLEN 9 ACKED":                            {},
+		"XQ.SET jobs UNIQUEBY k MAXAGE 9000000000000":                      {},
+		"XQ.SET jobs UNIQUEBY k\nXQ.ALTER jobs GROUP g FILTER k a":         {},
+		"XQ.SET jobs UNIQUEBY k\nXQ.ALTER jobs GROUP g FILTER country a":   {Stream: "jobs", Group: "g", DisablesUnique: true},
 	} {
 		m := queueWith(t, feature.Newest, "", "aab")
 		m.expect(t, lines)

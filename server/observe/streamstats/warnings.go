@@ -53,16 +53,54 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 	s := streamOf(k)
 	report("", stats.GroupWarning{ZeroLimits: strings.Join(commands.ZeroLimits(s.Retention()), " "), RetentionBlockedBy: retentionBlockedBy(s)})
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		report(name, stats.GroupWarning{Parked: g.Parked(), Outdated: z.view.IsOutdated(s, g)})
+		report(name, stats.GroupWarning{Parked: g.Parked(), Outdated: z.view.IsOutdated(s, g), ReordersKey: reorderedKey(s, g.Policy())})
 		return true
 	})
 	if x := s.Index(); x != nil && x.Unique {
 		group, filters := s.FiltersBesides(x.UniqueBy)
 		report(group, stats.GroupWarning{DisablesUnique: filters})
+		report("", stats.GroupWarning{TrimsUnique: limitOfUnread(s.Retention())})
 	} else if x != nil {
 		group, holds := x.Holder()
 		report(group, stats.GroupWarning{HoldsCompaction: holds && s.Group([]byte(group)) != nil})
+		report("", stats.GroupWarning{TrimsKeys: firstLimit(s.Retention())})
 	}
+}
+
+// reorderedKey returns GroupWarning.ReordersKey.
+func reorderedKey(s *keyspace.StreamValue, p *groups.Policy) display.Text {
+	x := s.Index()
+	if x == nil || !x.Compacts || !p.Queue() {
+		return ""
+	}
+	byKey := p.Ordered && p.OrderBy == x.CompactBy
+	sequential := p.Exclusive && !p.Ordered
+	if byKey || sequential {
+		return ""
+	}
+	return display.Text(x.CompactBy)
+}
+
+// firstLimit returns the name of a retention limit that is set, or "". r may be nil.
+func firstLimit(r *keyspace.Retention) string {
+	switch {
+	case r == nil:
+	case r.MaxLen >= 0:
+		return "MAXLEN"
+	case r.MaxBytes >= 0:
+		return "MAXBYTES"
+	case r.MaxAge >= 0:
+		return "MAXAGE"
+	}
+	return ""
+}
+
+// limitOfUnread returns GroupWarning.TrimsUnique. MAXAGE is harmless: a job stops absorbing requests at half of it.
+func limitOfUnread(r *keyspace.Retention) string {
+	if limit := firstLimit(r); limit != "" && limit != "MAXAGE" && !r.Acked {
+		return limit
+	}
+	return ""
 }
 
 // retentionBlockedBy returns GroupWarning.RetentionBlockedBy.

@@ -60,5 +60,6 @@ func (r *request) excess(s *overview.Stream, settings []display.Text) string {
 			info, err := r.xq().Info(string(s.Name))
 			return info.Bytes, err
 		},
+		Newest: func(n int) ([][]string, error) { return r.xq().NewestFields(string(s.Name), n) },
 	})
 }

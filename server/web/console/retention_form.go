@@ -20,6 +20,7 @@ type retentionForm struct {
 	Asked   bool   // the user has submitted the form
 	Will    string // describes the retention after the change
 	Deletes string // the entries that the change deletes; "" if there are none
+	Loses   string // what the change makes a compacted stream lose later on, or ""
 	Command string // the XQ.SET or XQ.ALTER command; "" if nothing would change
 	Wrong   string // why the command cannot be sent
 }
@@ -36,7 +37,7 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 	}
 	f.Will = describeRetention(policyOf(words), perShard(f.OnTopic))
 	if !slices.Equal(words, s.Settings) {
-		f.Deletes = r.excess(s, words)
+		f.Deletes, f.Loses = r.excess(s, words), overview.LostKeys(s.Settings, words)
 		if f.OnTopic {
 			words = withPerShard(words)
 		}
