@@ -397,3 +397,32 @@ func TestPauseHoldsTheWritesOfAPipeline(t *testing.T) {
 	admin.WantReplies(t, "GET a; CLIENT UNPAUSE", "[<nil> OK]")
 	wantReply(t, c.Replies(t, 6), "[0 OK QUEUED [<nil>] <nil> OK]")
 }
+
+func TestBlockingCommandThatFindsDataRunsAfterAHalfClose(t *testing.T) {
+	p := start(t, newDisk(), servertest.InPartitions(4))
+	admin := dial(t, p)
+	admin.Exchange(t, "XQ.TOPIC t SHARDS 8", "XGROUP CREATE t g 0", "XGROUP CREATE a g 0 MKSTREAM", "XGROUP CREATE b g 0 MKSTREAM")
+	for _, row := range []struct{ feeds, blocks string }{
+		{"RPUSH bulk found", "BLPOP high normal low bulk 0"},
+		{"ZADD bulk 1 found", "BZPOPMIN high normal low bulk 0"},
+		{"XADD b * f found", "XREADGROUP GROUP g c BLOCK 0 STREAMS a b > >"},
+		{"XADD b * f found", "XREAD BLOCK 0 STREAMS none b 0 0"},
+		{"XADD t * f found", "XREADGROUP GROUP g c BLOCK 0 STREAMS t >"},
+		{"XADD t * f found", "XREAD BLOCK 0 STREAMS t 0"},
+	} {
+		for round := range 20 { // the end of the input races with the command
+			admin.Exchange(t, "DEL n", "XTRIM t MAXLEN 0", row.feeds)
+			c := dial(t, p)
+			must.OK(t, c.SendLines(row.blocks, "INCR n"))
+			must.OK(t, c.Conn.Conn.(*net.TCPConn).CloseWrite())
+			found, _ := c.Next()
+			count, err := c.Next()
+			if !strings.Contains(fmt.Sprint(found), "found") || count != int64(1) {
+				t.Errorf("%s, round %d: got %v and %v, %v", row.blocks, round, found, count, err)
+				break
+			}
+			must.OK(t, c.Close())
+		}
+		admin.Must(t, "DEL bulk")
+	}
+}

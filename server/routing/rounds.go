@@ -34,12 +34,13 @@ type rounds struct {
 	until   time.Time // the blocking deadline; zero if there is none
 
 	// These two fields are for the second round. They are owned by the goroutine that fills the last part of the current round.
-	turns []keysAt // partitions that deliver later, when the order matters
-	taken []answer
+	turns  []keysAt // partitions that deliver later, when the order matters
+	taken  []answer
+	probes int // how often the first round has begun; owned likewise
 
 	mu        sync.Mutex // guards the fields below
 	now       *round     // the current round
-	gone      bool       // the client is gone: no further round begins
+	gone      bool       // the client has closed its side: no round blocks any more
 	unblocked bool       // CLIENT UNBLOCK has ended the wait: no further round begins
 }
 
@@ -69,6 +70,7 @@ func (r *slotRouter) routeInRounds(q *replication.Request, cmd *commands.Command
 
 // probe returns the first round: requests that check each partition for data without consuming it, and block for up to wait.
 func (ro *rounds) probe(wait time.Duration) *round {
+	ro.probes++
 	ro.at = ro.router.table.Load().byPartition(ro.router.sharding().Of(ro.r.DB), ro.r, ro.keys)
 	return ro.ask(ro.at, ro.probed, wait)
 }
@@ -281,10 +283,12 @@ func (ro *rounds) fillNothing() {
 	}
 }
 
+// ended reports whether no further round may begin. What the first probe has found was there without a
+// wait, so it is delivered even to a client that has closed its side, as in a single partition.
 func (ro *rounds) ended() bool {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
-	return ro.gone || ro.unblocked
+	return ro.unblocked || (ro.gone && ro.probes > 1)
 }
 
 func (ro *rounds) current() *round {

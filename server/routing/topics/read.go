@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing/topics/merge"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -158,20 +159,24 @@ func awaitEntry(r *reading) (bool, error) {
 		return false, err
 	}
 	defer c.cancelAll(parts)
+	var dropped error // the client has closed its side, but another partition may have an entry already
 	for range parts {
 		select {
 		case <-c.router.stopped:
 			return false, errGone
 		case i := <-answered:
-			if p := parts[i]; p.err != nil {
+			switch p := parts[i]; {
+			case p.err != nil && p.err.outcome == replication.Dropped:
+				dropped = p.err
+			case p.err != nil:
 				return false, p.err
-			} else if !p.reply.IsNull() {
+			case !p.reply.IsNull():
 				sources[i].woken = wokenBy(p)
 				return true, nil
 			}
 		}
 	}
-	return false, nil
+	return false, dropped
 }
 
 // wokenBy returns the new entry that has ended the wait for a span, or 0-0.

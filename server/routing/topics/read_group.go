@@ -263,13 +263,13 @@ func isFatal(err error) bool {
 // queue, so such a read also waits while a partition is silent.
 func (g *groupRead) probeAndConsume() (waited bool, err error) {
 	block, patience, heard := g.Block && g.count() == 0, slowAfter, time.Now()
-	for {
+	for first := true; ; first = false {
 		p := &probe{groupRead: g, patience: patience}
 		err := p.run(block)
 		if p.delivered || isFatal(err) {
 			return p.delivered, err
 		}
-		if !g.call.isEnded() {
+		if first || !g.call.isEnded() { // a client that has closed its side still gets what needed no wait
 			failed := g.consume(p.ready)
 			if isFatal(failed) {
 				return false, failed
