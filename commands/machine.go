@@ -248,6 +248,9 @@ func (m *Machine) Ready() (keys []blocking.Signal, all bool) {
 	return keys, all
 }
 
+// Signaled returns the signals of the current log entry so far.
+func (m *Machine) Signaled() []blocking.Signal { return m.effects.Ready }
+
 // Settings returns the settings that are part of the state.
 func (m *Machine) Settings() Settings { return m.state.Settings() }
 

@@ -153,7 +153,7 @@ always free memory in the background.
 
 ## Blocked clients
 
-A blocked XREAD is served after a whole batch of writes, not after each of them. It can therefore miss an entry that the next command of a pipeline deletes or trims.
+A blocked XREAD can get the entries of several XADDs in one reply. If RENAME, COPY or a similar command gives a blocked pop its data, a later command of a plain pipeline can take it first.
 [Pipelines](../reference/pipelines.md#ordering) has the ordering rules.
 
 ## Users

@@ -132,16 +132,17 @@ func (ap *applier) isOfAnotherLeader(l *raft.Log) bool {
 
 // application holds the state that is needed while one log entry is applied.
 type application struct {
-	p       *Partition
-	notes   *notifier
-	exec    *Request // the running transaction, or nil
-	pieces  pieceProgress
-	began   time.Time
-	time    int64
-	index   uint64
-	ordinal uint32
-	cuts    []string          // the names of the consistent-cut markers in the entry (cut.go)
-	again   []blocking.Signal // keys whose blocked requests must be polled again after the woken requests in this entry have run
+	p        *Partition
+	notes    *notifier
+	exec     *Request // the running transaction, or nil
+	pieces   pieceProgress
+	unserved unservedReads
+	began    time.Time
+	time     int64
+	index    uint64
+	ordinal  uint32
+	cuts     []string          // the names of the consistent-cut markers in the entry (cut.go)
+	again    []blocking.Signal // keys whose blocked requests must be polled again after the woken requests in this entry have run
 
 	requests uint64 // the logged requests so far; a transaction counts as one
 	skipFrom uint64 // the first of them that is skipped (skip.go), or 0

@@ -32,6 +32,9 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 		if i%maxPrefetched == 0 {
 			a.p.state.prefetch(reqs[i:])
 		}
+		if a.exec == nil && !a.p.waits.none() && reqs[i].logged() {
+			a.serveReadsBefore(reqs[i])
+		}
 		switch r := reqs[i]; {
 		case a.skips(r):
 		case r.Exec != nil && r.logged() && !a.pieces.begin(r):

@@ -113,7 +113,7 @@
 //   - Elements that were not predicted reserve one waiter each for the next log entry.
 //   - While a waiter is reserved, its timeout, CLIENT UNBLOCK and a disconnect are deferred until the outcome is known. A waiter
 //     that gets nothing returns to its original position, with its original deadline.
-//   - XREAD waiters are served from the state after each log entry.
+//   - XREAD waiters are served from the state after each log entry, or before a request that may remove their data.
 //   - When a waiter's key or group is deleted, the waiter polls again and gets the same error as in Redis.
 //   - A waiter with CLAIM also waits until a pending entry has been idle for long enough. A single timer on the
 //     partition's clock triggers these polls. Waiters with the same condition form a class, and only the first waiter

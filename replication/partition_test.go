@@ -223,6 +223,8 @@ func (l *lists) Affects(*replication.Request, []blocking.Wake) ([]blocking.Wake,
 	return nil, true
 }
 
+func (l *lists) Signaled() []blocking.Signal { return nil }
+
 func (l *lists) Observes(*replication.Request, []blocking.Wake) bool { return true }
 
 func (l *lists) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wake {

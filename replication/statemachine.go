@@ -34,6 +34,8 @@ type Keyed interface {
 	// Ready returns the keys that have changed since the last call, whose waiters should be polled. If all is true, the waiters of
 	// every key should be.
 	Ready() (keys []blocking.Signal, all bool)
+	// Signaled returns the keys that Ready would return so far, without consuming them. It is called between Begin and Ready.
+	Signaled() []blocking.Signal
 	// Unchanged reports whether a watched key is still in the version that a client saw.
 	Unchanged(w *Watched, timeMs int64) bool
 	// Quiet reports whether a request that is to be logged would change nothing if it ran now.

@@ -50,12 +50,8 @@ func (w *waits) servePops(k blocking.Key) {
 
 // serveShared serves all XREADs that wait for a key.
 func (w *waits) serveShared(k blocking.Key) {
-	var all []*waiter
 	var expired []*Request
-	w.mu.Lock()
-	w.registry.EachShared(k, func(bw *blocking.Waiter) { all = append(all, bw.Owner.(*waiter)) })
-	w.mu.Unlock()
-	for _, wt := range all {
+	for _, wt := range w.sharedFor(k) {
 		if wt.idleIn == w.pass || w.poll(wt) != mustLog {
 			continue
 		}
@@ -67,6 +63,14 @@ func (w *waits) serveShared(k blocking.Key) {
 	if len(expired) > 0 {
 		w.host.logWoken(expired)
 	}
+}
+
+// sharedFor returns the XREADs that wait for a key.
+func (w *waits) sharedFor(k blocking.Key) (all []*waiter) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.registry.EachShared(k, func(bw *blocking.Waiter) { all = append(all, bw.Owner.(*waiter)) })
+	return all
 }
 
 // serveGroups polls the first waiter of each consumer group, and the first waiter that accepts entries released by XNACK. A request

@@ -426,3 +426,43 @@ func TestBlockingCommandThatFindsDataRunsAfterAHalfClose(t *testing.T) {
 		admin.Must(t, "DEL bulk")
 	}
 }
+
+// wantServedBetween checks that a client of the node p gets an entry that the writer's next command removes.
+func wantServedBetween(t *testing.T, p *process, reader, writer *servertest.Client) {
+	t.Helper()
+	for _, removes := range []string{
+		"DEL s", "XDEL s 1-1", "XTRIM s MAXLEN 0", "XADD s MAXLEN 1 2-1 f other", "RENAME s {s}moved", "EXPIRE s 0", "SET s text",
+		"EVAL return(redis.call('del','s')) 0",
+	} {
+		reader.Must(t, "DEL s")
+		must.OK(t, reader.SendLines("XREAD BLOCK 0 STREAMS s $"))
+		p.blocked(t, 1)
+		must.OK(t, firstError(writer.Exchange(t, "XADD s 1-1 f v", removes)))
+		if got := fmt.Sprint(next(t, reader)); got != "[[s [[1-1 [f v]]]]]" {
+			t.Errorf("%s: the blocked client got %s", removes, got)
+		}
+	}
+	writer.Must(t, "DEL s")
+}
+
+func TestBlockedReadIsServedBetweenPlainCommands(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		cluster := newClockCluster(t, 3)
+		cluster.configure = onePartition
+		cluster.start()
+		for i, n := range cluster.nodes {
+			wantServedBetween(t, n.process, n.Client, cluster.nodes[(i+1)%3].Client)
+		}
+	})
+	p := start(t, newDisk(), onePartition)
+	c, large := dial(t, p), strings.Repeat("v", 2<<20)
+	wantServedBetween(t, p, dial(t, p), c)
+	c.Must(t, "SET value "+large)
+	waiter := blockOn(t, p, "XREAD BLOCK 0 STREAMS {value}s $")[0]
+	must.OK(t, firstError(c.Exchange(t, "EVAL return(redis.call('xadd',KEYS[1],'*','f',redis.call('get','value'))) 1 {value}s", "DEL {value}s")))
+	if got := fmt.Sprint(next(t, waiter)); !strings.Contains(got, large) {
+		t.Errorf("the blocked client got %.50s", got)
+	}
+	blockOn(t, p, slices.Repeat([]string{"XREAD BLOCK 0 STREAMS s $"}, 20)...)
+	wantSharedRounds(t, c, p, "EVAL return(redis.call('xadd',KEYS[1],'*','f','v')) 1 s")
+}

@@ -35,6 +35,8 @@ func (l *list) Affects(*replication.Request, []blocking.Wake) ([]blocking.Wake, 
 	return nil, true
 }
 
+func (l *list) Signaled() []blocking.Signal { return nil }
+
 func (l *list) Observes(*replication.Request, []blocking.Wake) bool { return false }
 
 func (l *list) Wakes(_ *replication.Request, to []blocking.Wake) []blocking.Wake { return to }

@@ -178,6 +178,8 @@ func (m Machine) Changed() bool { return m.Commands.Changed() }
 
 func (m Machine) Ready() ([]blocking.Signal, bool) { return m.Commands.Ready() }
 
+func (m Machine) Signaled() []blocking.Signal { return m.Commands.Signaled() }
+
 func (m Machine) Unchanged(w *replication.Watched, timeMs int64) bool {
 	return m.Commands.Version(w.DB, w.Key, timeMs) == keyspace.Version{Index: w.Index, Ordinal: w.Ordinal}
 }
