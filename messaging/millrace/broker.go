@@ -21,7 +21,8 @@ import (
 // Broker is a connection to Millrace or Redis. Set its fields before first use.
 type Broker struct {
 	// Remember is the deduplication window: how long the server remembers a message ID, so that publishing it again adds nothing. 0
-	// means the server's default of 100 s. The maximum is 30 days, or 1 day in Redis.
+	// means the server's default of 100 s. The maximum is 30 days, or 1 day in Redis. Give all publishers of a topic
+	// the same value, because a change makes the server forget the topic's IDs.
 	Remember time.Duration
 	// MaxLen, MaxAge, MaxBytes, Refuse and RefuseBytes are the fields of TopicSettings, for every topic
 	// that the broker publishes to, except those of Configure and of typed jobs. They replace a topic's

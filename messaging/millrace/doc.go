@@ -17,5 +17,5 @@
 //  2. Adds that share a round trip succeed, fail and are cancelled independently.
 //  3. The Broker's deprecated fields never apply to a topic that was passed to Configure.
 //
-// It imports messaging, errcode and xqreply.
+// It imports messaging, failover, errcode and xqreply.
 package millrace
