@@ -21,6 +21,7 @@ var xqJob = Parsed(Command{
 	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
 		"and `revision`. What does not apply is null. A job whose worker could not store the result also has `result-dropped`. `NAME` selects a schedule, or the latest job that it has added. " +
 		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it, with a null `revision`. " +
+		"A job that another group has received is then `scheduled`, and has an `id`. " +
 		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
 		"(0 for none), and in MULTI and scripts, it returns the current state. See [Job status and results](jobs.md).",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
@@ -133,7 +134,28 @@ func (o *jobQuery) appendEarly(c *Call, s *keyspace.StreamValue, g *groups.Group
 	if j.State != groups.JobScheduled && j.State != groups.JobWaiting {
 		j = groups.Job{ID: o.id, Attempts: -1}
 	}
+	// Clients cancel a waiting job with XDEL, which must not delete a job that may have run. It is not
+	// reported as unknown, because that ends the waits of 0.7.0's clients, and the group may yet start.
+	emulates070 := c.inScript && c.BelowLevel(feature.ReceivedJobs)
+	if j.State == groups.JobWaiting && !emulates070 && mayBeReceived(c, s, j.ID) {
+		j.State = groups.JobScheduled
+	}
 	c.Out = appendJob(c.Out, c, g, &j, "", 0)
+}
+
+// mayBeReceived reports whether any group may have delivered an existing entry. A group that has
+// skipped the entry counts too, unless its filter rejects the entry.
+func mayBeReceived(c *Call, s *keyspace.StreamValue, id streams.ID) (received bool) {
+	c.Cost += s.NumGroups()
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		received = g.Reached(id)
+		if f := s.FilterOf(name); received && f != nil && !s.Lost(id, streams.PackEntries) {
+			entry := s.Range(id, id)
+			received = !entry.Next() || f.Matches(entry.AppendFields(nil))
+		}
+		return !received
+	})
+	return received
 }
 
 // workQueueOf looks up the key and the group that are a read's first arguments. With an error, it

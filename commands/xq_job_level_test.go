@@ -77,3 +77,18 @@ func TestScriptsOfLevel7CannotScheduleOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyLoggedScriptsOfLevel7SeeAReceivedJobAsWaiting(t *testing.T) {
+	for level, inScript := range map[uint32]string{7: "waiting", feature.ReceivedJobs: "scheduled"} {
+		a := applierAt(level)
+		a.do("XADD", "jobs", "1", "k", "v")
+		a.do("XGROUP", "CREATE", "jobs", "g", "0")
+		a.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "jobs", ">")
+		if got := a.do("EVAL", "return redis.call('xq.job', 'jobs', 'h', 1, 'ornew')[4]", "0"); !strings.Contains(got, inScript) {
+			t.Errorf("level %d: a script gets %q, want %q", level, got, inScript)
+		}
+		if got := a.do("XQ.JOB", "jobs", "h", "1", "ORNEW"); !strings.Contains(got, "scheduled") {
+			t.Errorf("level %d: a client gets %q, want scheduled", level, got)
+		}
+	}
+}

@@ -65,6 +65,30 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.JOB jobs h 2 ORNEW => "waiting"
 		R c
 		J 1 ORNEW => "running"`},
+	{"a job that another group has received is not waiting for a new queue", "", `
+		XGROUP SETID jobs g $
+		XQ.SCHEDULE jobs n IN 10 * k a
+		PASS 20
+		R c
+		XQ.JOB jobs h NAME n ORNEW => "state", "scheduled", "attempts", 0, "consumer", nil, "due", nil
+		XGROUP SETID jobs g 0
+		R c => 1-0
+		XQ.JOB jobs h 1 ORNEW => "id", "1-0", "state", "scheduled"
+		XACK jobs g 1
+		XQ.JOB jobs h 1 ORNEW => "id", "1-0", "state", "scheduled"
+		XQ.JOB jobs h 1 ORNEW => "revision", nil
+		XQ.JOB jobs h 2 ORNEW => "waiting"
+		XGROUP CREATE jobs plain 0
+		XREADGROUP GROUP plain c COUNT 2 NOACK STREAMS jobs >
+		XGROUP CREATE jobs h 0
+		XQ.JOB jobs h 2 ORNEW => "scheduled"
+		XQ.SET jobs GROUP h ACKWAIT 1000
+		XQ.JOB jobs h 2 ORNEW => "waiting"`},
+	{"a job that the other groups filter out is waiting for a new queue", "FILTER k b", `
+		R c => 4-0
+		XACK jobs g 4
+		XQ.JOB jobs h 1 ORNEW => "waiting"
+		XQ.JOB jobs h 4 ORNEW => "scheduled"`},
 	{"retry", "BACKOFF 900000 900000", `
 		ALL c
 		XQ.NACK jobs g c FATAL IDS 1 1 ERROR boom

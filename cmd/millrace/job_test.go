@@ -172,6 +172,19 @@ func TestSettingsThatDeleteKeysAreExplained(t *testing.T) {
 	})
 }
 
+func TestEntryThatAPlainGroupHasReceivedIsNoJob(t *testing.T) {
+	const read = "XADD log 1-1 k v; XGROUP CREATE log plain 0; XREADGROUP GROUP plain c STREAMS log >"
+	playJobRows(t, []jobRow{
+		{read, 1, "job show log 1-1", "has no work queue"},
+		{"XACK log plain 1-1", 1, "job show log 1-1", "has no work queue"},
+		{"", 1, "job wait log 1-1 --timeout 1m", "has no work queue"},
+		{"", 1, "job show log 1-1 -g plain", "not a work queue"},
+		{"", 1, "job wait log 1-1 -g workers --timeout 1m", "workers"},
+		{"", 1, "job cancel log 1-1", "in no work queue"},
+		{"XADD log 2-1 k v", 0, "job show log 2-1", "waiting"},
+	})
+}
+
 func TestKeyedStreams(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"", 1, "stream get q a", "is not compacted"},

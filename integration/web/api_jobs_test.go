@@ -46,6 +46,18 @@ func TestAPIFollowsAJobFromBeforeTheFirstWorker(t *testing.T) {
 	wantLastState(t, follow, "cancelled")
 }
 
+func TestAPIFindsNoJobThatAPlainGroupHasReceived(t *testing.T) {
+	t.Parallel()
+	p := node.NewServer(t, t.TempDir())
+	node.MustDo(t, p.Client(), "XADD", "s", 1, "f", "v")
+	node.MustDo(t, p.Client(), "XGROUP", "CREATE", "s", "plain", 0)
+	node.MustDo(t, p.Client(), "XREADGROUP", "GROUP", "plain", "c", "NOACK", "STREAMS", "s", ">")
+	playAPI(t, p, "s", []apiStep{
+		{"GET groups/g/jobs/1-0", "", 404, "NOGROUP"},
+		{"POST jobs/1-0/cancel", "", 200, `"cancelled": false`},
+	})
+}
+
 // followFirstJob follows the job 1-0 of addJobs, and consumes its current state.
 func followFirstJob(ctx context.Context, t *testing.T, jobs api.JobsClient) api.Jobs_FollowClient {
 	t.Helper()

@@ -2,6 +2,7 @@ package workers
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,8 @@ var answerScenarios = []scenario{
 	{name: "due job is found and cancelled", run: func(q *queue) { abortDueJob(q.withGroup()) }, packagesOnly: true},
 	{name: "due job is cancelled before the first worker", run: abortDueJob, packagesOnly: true},
 	{name: "result of a job that was due before the first worker", run: resultOfDueJob, packagesOnly: true},
+	{name: "abort keeps a job that another group has run", run: abortInOtherGroup, packagesOnly: true},
+	{name: "result waits for its group while another runs the job", run: resultOfSecondGroup, packagesOnly: true},
 	{name: "stream is deleted during result", run: func(q *queue) { deleteDuringResult(q, "DEL", q.settings.Stream) }, packagesOnly: true},
 	{name: "group is deleted during result", run: func(q *queue) {
 		deleteDuringResult(q.withGroup(), "XGROUP", "DESTROY", q.settings.Stream, group)
@@ -71,6 +74,41 @@ func (q *queue) awaitLookups(l *link, n int64) {
 		}
 		return nil
 	})
+}
+
+// receiveInOtherGroup delivers all jobs in a work queue that the driver does not name.
+func (q *queue) receiveInOtherGroup() {
+	q.do("XGROUP", "CREATE", q.settings.Stream, "mailers", 0)
+	q.do("XQ.SET", q.settings.Stream, "GROUP", "mailers", "ACKWAIT", neverMs)
+	q.do("XREADGROUP", "GROUP", "mailers", "other", "STREAMS", q.settings.Stream, ">")
+}
+
+func abortInOtherGroup(q *queue) {
+	done, running := q.add("a", "ok"), q.addDue(job("b"))
+	q.receiveInOtherGroup()
+	q.do("XACK", q.settings.Stream, "mailers", done)
+	logIn(q, "producer")
+	q.wantCalls("job", done, "unknown", "abort", done, "false", "abort", running, "true")
+	if got := q.storedNames(); !slices.Equal(got, []string{"a"}) {
+		q.t.Errorf("the stream has %q, want the job that is done", got)
+	}
+}
+
+func resultOfSecondGroup(q *queue) {
+	q.settings.HistoryMs = neverMs
+	id := q.add("a", "result", "text", "second")
+	l := new(link)
+	q.connectThrough(l)
+	p := q.startProducer(q.driver)
+	p.send(request{Op: "result", ID: id})
+	q.awaitLookups(l, 3) // the driver has seen the job waiting
+	q.receiveInOtherGroup()
+	q.do("XACK", q.settings.Stream, "mailers", id)
+	q.awaitLookups(l, l.lookups.Load()+2)
+	q.start()
+	if got := p.results(); got[0] != "second" {
+		q.t.Errorf("the result is %q", got)
+	}
 }
 
 func deleteDuringResult(q *queue, command ...any) {

@@ -48,6 +48,10 @@ func (j Job) CanBlock() bool { return j.State != JobScheduled && j.Revision != "
 // Ongoing reports whether the job is active or scheduled, so that its state will change without an operator.
 func (j Job) Ongoing() bool { return j.Active() || j.State == JobScheduled }
 
+// ReceivedElsewhere reports whether ORNEW has found an entry that another group has received. The
+// group in the request is not a work queue yet, so its name may be wrong.
+func (j Job) ReceivedElsewhere() bool { return j.State == JobScheduled && j.ID != "" }
+
 // FailureReported reports whether the last failed attempt is known to have ended with a report of its worker, and so not in a crash.
 func (j Job) FailureReported() bool { return errcode.IsFromWorker(j.Error) }
 

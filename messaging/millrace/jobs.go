@@ -51,6 +51,9 @@ func (b *Broker) AddJob(ctx context.Context, m messaging.Message) (id string, er
 // Job implements messaging.JobBroker.
 func (b *Broker) Job(ctx context.Context, topic, group, id string) (messaging.Job, error) {
 	job, err := b.findJob(ctx, topic, group, id)
+	if errors.Is(err, errReceived) {
+		return messaging.Job{ID: job.ID, State: messaging.JobUnknown}, nil
+	}
 	if errors.Is(err, errEarly) {
 		return job, nil
 	}
@@ -59,6 +62,9 @@ func (b *Broker) Job(ctx context.Context, topic, group, id string) (messaging.Jo
 
 // errEarly accompanies the state of a job whose stream exists, but whose queue does not.
 var errEarly = fmt.Errorf("%w yet", messaging.ErrNoQueue)
+
+// errReceived is errEarly for a job that another group has received. The state is then scheduled.
+var errReceived = fmt.Errorf("%w, and another group has received the job", errEarly)
 
 // findJob looks up a job by its entry ID, with the given options, or else by its name.
 func (b *Broker) findJob(ctx context.Context, topic, group, id string, options ...any) (messaging.Job, error) {
@@ -96,6 +102,9 @@ func jobOf(reply *redis.Cmd) (messaging.Job, error) {
 	j, err := xqreply.JobOf(reply)
 	if err == nil && j.Revision == "" {
 		err = errEarly
+	}
+	if j.ReceivedElsewhere() {
+		err = errReceived
 	}
 	job := messaging.Job{
 		ID: j.ID, State: messaging.JobState(j.State), Consumer: j.Consumer, Due: optionalTime(j.Due), Finished: optionalTime(j.Finished),
@@ -150,6 +159,8 @@ func (b *Broker) abortNamed(ctx context.Context, topic, group, name string) (boo
 	switch {
 	case awaitsWorker(err) && job.State == messaging.JobWaiting:
 		return b.abortEarly(ctx, topic, job.ID)
+	case errors.Is(err, errReceived) && job.ID != name:
+		return b.abortEntry(ctx, topic, job.ID)
 	case awaitsWorker(err):
 		return false, nil
 	case job.ID == "" || job.ID == name:

@@ -13,7 +13,7 @@ import (
 )
 
 // Job returns the state of a job. Until a worker has set up the stream's first work queue, a job that
-// is scheduled or waiting is found in any group, and has no revision.
+// is scheduled or waiting is found in any group, and has no revision, unless a group has received it.
 func (c Client) Job(stream, group, id string) (xqreply.Job, error) {
 	return c.askJob(stream, group, id)
 }
@@ -40,6 +40,8 @@ func (c Client) askJob(stream, group string, selector ...any) (xqreply.Job, erro
 		return j, noQueue
 	case err == nil && j.Revision == "" && j.State == xqreply.JobUnknown:
 		return j, noQueue
+	case j.ReceivedElsewhere():
+		return xqreply.Job{ID: j.ID, State: xqreply.JobUnknown}, noQueue
 	}
 	return j, err
 }

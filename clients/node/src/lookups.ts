@@ -44,6 +44,9 @@ export class Lookups {
 
   async job(id: string): Promise<JobStatus> {
     const { reply } = await this.caller.call({ send: () => this.#find(id) })
+    if (reply?.state === 'scheduled' && reply.id !== null) { // this group is missing, and another has received the job
+      return { ...parseStatus([]), id: reply.id }
+    }
     return reply ?? parseStatus([])
   }
 

@@ -111,4 +111,5 @@ const (
 
 	ScheduleOnce     = 8 // XQ.SCHEDULE has ONCE.
 	RetentionInOrder = 8 // On a compacted stream, ACKED retention stops at the first entry that a group needs.
+	ReceivedJobs     = 8 // In a script, XQ.JOB with ORNEW does not report a job as waiting if another group has received it.
 )

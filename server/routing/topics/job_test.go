@@ -92,6 +92,20 @@ func TestTopicForgetsTheJobOfAReusedName(t *testing.T) {
 	})
 }
 
+func TestTopicReportsAJobThatAnotherGroupHasReceived(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, "XQ.SET t GROUP g ACKWAIT 9000000\nXQ.SCHEDULE t n IN 1 * k 1")
+		waittest.Until(t, "the job is added", func() bool { return fmt.Sprint(c.Must(t, "XLEN t")) == "1" })
+		id := c.Must(t, "XRANGE t - +").([]any)[0].([]any)[0]
+		c.Expect(t, fmt.Sprintf(`
+			XREADGROUP GROUP g c STREAMS t >
+			XQ.JOB t h %s ORNEW => state scheduled
+			XQ.JOB t h NAME n ORNEW => id %[1]s state scheduled
+			XQ.SCHEDULE t n AT 9999999999999 * k 3
+			XQ.JOB t h NAME n ORNEW => scheduled .*due 9999999999999`, id))
+	})
+}
+
 func TestTopicRecordsDroppedResults(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		c.Expect(t, servertest.RunningJobs(t, c, "t")(`

@@ -138,11 +138,14 @@ class Statuses:
 
     async def job(self, id: str, caller: str) -> JobStatus:
         try:
-            return await self._find(id, caller, self._sender.read)
+            job = await self._find(id, caller, self._sender.read)
         except redis.ResponseError as error:
             if _lacks_queue(error):
                 return JobStatus()
             raise
+        if job.state == "scheduled" and job.id is not None:  # this group is missing, and another has received the job
+            return JobStatus(id=job.id)
+        return job
 
     async def result(self, id: str, deadline: float) -> str | None:
         wait = _Wait(id, deadline, self._closings)

@@ -90,7 +90,9 @@ func NamedJob(replies []Value) Value {
 func rankOfJob(job Record) (due int64, id streams.ID) {
 	switch string(job.Get("state").Text()) {
 	case "scheduled":
-		return job.Get("due").Int(), id
+		if job.Get("id").IsNull() { // with ORNEW, an entry can be scheduled too
+			return job.Get("due").Int(), id
+		}
 	case "unknown":
 		return math.MaxInt64, id
 	}
