@@ -19,6 +19,9 @@ type GroupWarning struct {
 	// RetentionBlockedBy is the option that keeps the stream's retention from deleting anything: ACKED, REFUSE or REFUSEBYTES.
 	// Such a warning needs no group either.
 	RetentionBlockedBy string `json:"retention_blocked_by,omitempty"`
+	// StalledAgeLimits names the options, separated by spaces, that count from entry IDs and cannot
+	// take effect, because the stream's last ID is too high to be a time. It needs no group.
+	StalledAgeLimits string `json:"stalled_age_limits,omitempty"`
 	// HoldsCompaction is set if the group has not acknowledged an entry that is old enough to be compacted.
 	HoldsCompaction bool `json:"holds_compaction,omitempty"`
 	// DisablesUnique is set if the group filters on another field than that of UNIQUEBY.
@@ -44,6 +47,7 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		to.TrimsUnique = cmp.Or(to.TrimsUnique, from.TrimsUnique)
 		to.TrimsKeys = cmp.Or(to.TrimsKeys, from.TrimsKeys)
 		to.ZeroLimits = cmp.Or(to.ZeroLimits, from.ZeroLimits)
+		to.StalledAgeLimits = cmp.Or(to.StalledAgeLimits, from.StalledAgeLimits)
 		to.RetentionBlockedBy = cmp.Or(to.RetentionBlockedBy, from.RetentionBlockedBy)
 	})
 }

@@ -107,6 +107,7 @@ var checks = []check{
 			"They failed permanently. Retry or cancel them in the console or with millrace job, or set DEADLETTER to move them to a dead-letter queue.")
 	})},
 	{"retention-blocked", warning, (*Report).checkBlockedRetention},
+	{"age-limits-stalled", warning, (*Report).checkStalledAgeLimits},
 	{"compaction-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.HoldsCompaction, "holds back compaction: it has not acknowledged replaced entries that are older than COMPACTAFTER",
 			"The stream keeps them until it has. Start its consumers, finish its pending entries, or delete the group.")

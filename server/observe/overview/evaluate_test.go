@@ -193,6 +193,9 @@ func TestFindings(t *testing.T) {
 		{"retention-blocked", "because REFUSE does not exceed MAXLEN", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", RetentionBlockedBy: "REFUSE"}}
 		}, none},
+		{"age-limits-stalled", "s has a last ID so far in the future that MAXAGE and EXPIRE cannot take effect", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", StalledAgeLimits: "MAXAGE EXPIRE"}}
+		}, none},
 		{"compaction-held", "s / g holds back compaction", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", HoldsCompaction: true}}
 		}, none},

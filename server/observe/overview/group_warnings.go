@@ -72,3 +72,17 @@ func (r *Report) checkTrimmedUnique() {
 		}
 	}
 }
+
+func (r *Report) checkStalledAgeLimits() {
+	for _, w := range r.GroupWarnings {
+		if w.StalledAgeLimits == "" {
+			continue
+		}
+		r.add(Finding{
+			About: w.Stream.Short(), Database: w.Database, Stream: w.Stream,
+			Says: "has a last ID so far in the future that " + firstNames(strings.Fields(w.StalledAgeLimits)) + " cannot take effect",
+			More: "Ages count from the ID, and every new entry gets a higher one. Fix the producer that sets IDs, which must be in milliseconds, " +
+				"and switch to a new stream. Until then, MAXLEN or MAXBYTES can limit this one by deleting its oldest entries.",
+		})
+	}
+}

@@ -1,6 +1,7 @@
 package streamstats
 
 import (
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -29,6 +30,29 @@ func lastIDTime(k *keyspace.Key) int64 {
 		return 0
 	}
 	return int64(last.Ms)
+}
+
+// stalledAgeLimits returns the options that no new entry will ever reach, because they count from
+// its ID. FutureStreams reports the lower IDs, which time may catch up with.
+func stalledAgeLimits(s *keyspace.StreamValue) (options []string) {
+	if s.LastID().Ms <= maxTimeID {
+		return nil
+	}
+	r := s.Retention()
+	if r != nil && r.MaxAge >= 0 {
+		options = append(options, "MAXAGE")
+	}
+	if r != nil && r.Keys.Compacts {
+		options = append(options, "COMPACTAFTER")
+	}
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		expires := g.Policy().Expire > 0
+		if expires {
+			options = append(options, "EXPIRE")
+		}
+		return !expires
+	})
+	return options
 }
 
 // FutureStreams returns some of the streams whose last ID is ahead of the time of their view.

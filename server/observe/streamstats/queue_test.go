@@ -90,6 +90,32 @@ func TestRetentionThatCannotTakeEffectIsReported(t *testing.T) {
 	}
 }
 
+func TestAgeLimitsThatCannotTakeEffectAreReported(t *testing.T) {
+	const micros = "\nXADD jobs 1799000000000000-0 k a"
+	const expire = "\nXQ.ALTER jobs GROUP g DEADLETTER 5 {jobs}.dead EXPIRE 900000"
+	for lines, want := range map[string]string{
+		"XQ.SET jobs MAXAGE 1000":                                       "",
+		"XQ.SET jobs MAXLEN 9" + micros:                                 "",
+		"XQ.SET jobs UNIQUEBY k" + micros:                               "",
+		"XQ.SET jobs MAXAGE 1000" + micros:                              "MAXAGE",
+		"XQ.SET jobs MAXAGE 1000" + micros + "\nXTRIM jobs MAXLEN 0":    "MAXAGE",
+		"XQ.SET jobs MAXAGE 1000\nXADD jobs 18446744073709551615-0 k a": "MAXAGE",
+		"XQ.SET jobs COMPACTBY k" + micros:                              "COMPACTAFTER",
+		"XQ.SET jobs MAXLEN 9" + expire + micros:                        "EXPIRE",
+		"XQ.SET jobs MAXAGE 1000" + expire + micros:                     "MAXAGE EXPIRE",
+	} {
+		m := queueWith(t, feature.Newest, "", "ab")
+		m.expect(t, lines)
+		got := ""
+		for _, w := range (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, FixedLimits: true, MayLag: aMinute}) {
+			got += w.StalledAgeLimits
+		}
+		if got != want {
+			t.Errorf("%q: %q are stalled, want %q", lines, got, want)
+		}
+	}
+}
+
 func TestGroupThatHindersAKeyedStreamIsReported(t *testing.T) {
 	const compacted = "XQ.ALTER jobs GROUP g EXCLUSIVE\nXQ.SET jobs COMPACTBY k COMPACTAFTER 0\n"
 	const lasting = "XQ.SET jobs COMPACTBY k COMPACTAFTER 9000000000000\n"

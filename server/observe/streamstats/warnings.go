@@ -51,7 +51,11 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		}
 	}
 	s := streamOf(k)
-	report("", stats.GroupWarning{ZeroLimits: strings.Join(commands.ZeroLimits(s.Retention()), " "), RetentionBlockedBy: retentionBlockedBy(s)})
+	report("", stats.GroupWarning{
+		ZeroLimits:         strings.Join(commands.ZeroLimits(s.Retention()), " "),
+		RetentionBlockedBy: retentionBlockedBy(s),
+		StalledAgeLimits:   strings.Join(stalledAgeLimits(s), " "),
+	})
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		report(name, stats.GroupWarning{Parked: g.Parked(), Outdated: z.view.IsOutdated(s, g), ReordersKey: reorderedKey(s, g.Policy())})
 		return true
