@@ -125,6 +125,15 @@ func TestAPIJobs(t *testing.T) {
 	})
 }
 
+func TestAPICountsReportWhetherFinishedJobsAreRecorded(t *testing.T) {
+	t.Parallel()
+	p := node.NewServer(t, t.TempDir())
+	addJobs(t, p.Client(), 1)
+	playAPI(t, p, "s", []apiStep{{"GET groups/g/job-counts", "", 200, `"history": true`}})
+	node.MustDo(t, p.Client(), "XQ.ALTER", "s", "GROUP", "g", "UNSET", "HISTORY")
+	playAPI(t, p, "s", []apiStep{{"GET groups/g/job-counts", "", 200, `"history": false`}})
+}
+
 func TestAPIConsumeReportsProgressAndResults(t *testing.T) {
 	t.Parallel()
 	p := node.NewServer(t, t.TempDir())

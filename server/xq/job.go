@@ -94,6 +94,22 @@ func (c Client) JobCounts(stream, group string) (map[string]int64, error) {
 	return counts, err
 }
 
+// FinishedJobs describes what a work queue knows about its finished jobs.
+type FinishedJobs struct {
+	History *bool // whether it records them; nil if the user may not run XQ.INFO
+	Dead    int64 // how many it has ever dead-lettered
+}
+
+// FinishedJobs returns what is needed to interpret the counts of finished jobs in JobCounts.
+func (c Client) FinishedJobs(stream, group string) (FinishedJobs, error) {
+	g, err := c.Group(stream, group)
+	if errcode.Is(err, errcode.NoPerm) {
+		return FinishedJobs{}, nil
+	}
+	_, history := queueopts.Get(g.Settings, "HISTORY")
+	return FinishedJobs{&history, g.Dead}, err
+}
+
 // Retry retries parked and retrying jobs now, and reports for each whether it was in one of those states.
 func (c Client) Retry(stream, group string, ids ...string) ([]bool, error) {
 	return c.once(append([]any{"XQ.RETRY", stream, group}, redisconn.Args(ids)...)...).BoolSlice()

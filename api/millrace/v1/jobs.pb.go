@@ -577,15 +577,18 @@ func (x *CountJobsRequest) GetGroup() string {
 
 // Finished jobs count while they have a record. If the group has a filter, waiting is an upper bound.
 type JobCounts struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Scheduled     int64                  `protobuf:"varint,1,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
-	Waiting       int64                  `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	Running       int64                  `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`
-	Retrying      int64                  `protobuf:"varint,4,opt,name=retrying,proto3" json:"retrying,omitempty"`
-	Parked        int64                  `protobuf:"varint,5,opt,name=parked,proto3" json:"parked,omitempty"`
-	Done          int64                  `protobuf:"varint,6,opt,name=done,proto3" json:"done,omitempty"`
-	Dead          int64                  `protobuf:"varint,7,opt,name=dead,proto3" json:"dead,omitempty"`
-	Cancelled     int64                  `protobuf:"varint,8,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Scheduled int64                  `protobuf:"varint,1,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	Waiting   int64                  `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Running   int64                  `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`
+	Retrying  int64                  `protobuf:"varint,4,opt,name=retrying,proto3" json:"retrying,omitempty"`
+	Parked    int64                  `protobuf:"varint,5,opt,name=parked,proto3" json:"parked,omitempty"`
+	Done      int64                  `protobuf:"varint,6,opt,name=done,proto3" json:"done,omitempty"`
+	Dead      int64                  `protobuf:"varint,7,opt,name=dead,proto3" json:"dead,omitempty"`
+	Cancelled int64                  `protobuf:"varint,8,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	// Whether the group records finished jobs. If false, done, dead and cancelled are always 0: read the dead-letter stream instead.
+	// It is absent if the user may not run XQ.INFO.
+	History       *bool `protobuf:"varint,9,opt,name=history,proto3,oneof" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -676,6 +679,13 @@ func (x *JobCounts) GetCancelled() int64 {
 	return 0
 }
 
+func (x *JobCounts) GetHistory() bool {
+	if x != nil && x.History != nil {
+		return *x.History
+	}
+	return false
+}
+
 var File_millrace_v1_jobs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_jobs_proto_rawDesc = "" +
@@ -738,7 +748,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"nextCursor\"@\n" +
 	"\x10CountJobsRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
-	"\x05group\x18\x02 \x01(\tR\x05group\"\xd7\x01\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\x82\x02\n" +
 	"\tJobCounts\x12\x1c\n" +
 	"\tscheduled\x18\x01 \x01(\x03R\tscheduled\x12\x18\n" +
 	"\awaiting\x18\x02 \x01(\x03R\awaiting\x12\x18\n" +
@@ -747,7 +757,10 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x06parked\x18\x05 \x01(\x03R\x06parked\x12\x12\n" +
 	"\x04done\x18\x06 \x01(\x03R\x04done\x12\x12\n" +
 	"\x04dead\x18\a \x01(\x03R\x04dead\x12\x1c\n" +
-	"\tcancelled\x18\b \x01(\x03R\tcancelled2\xfa\x02\n" +
+	"\tcancelled\x18\b \x01(\x03R\tcancelled\x12\x1d\n" +
+	"\ahistory\x18\t \x01(\bH\x00R\ahistory\x88\x01\x01B\n" +
+	"\n" +
+	"\b_history2\xfa\x02\n" +
 	"\x04Jobs\x120\n" +
 	"\x03Get\x12\x17.millrace.v1.JobRequest\x1a\x10.millrace.v1.Job\x12;\n" +
 	"\tGetByName\x12\x1c.millrace.v1.NamedJobRequest\x1a\x10.millrace.v1.Job\x125\n" +
@@ -807,6 +820,7 @@ func file_millrace_v1_jobs_proto_init() {
 		return
 	}
 	file_millrace_v1_jobs_proto_msgTypes[2].OneofWrappers = []any{}
+	file_millrace_v1_jobs_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -21,19 +21,67 @@ type JobList struct {
 	State     string           `json:"state"` // empty if only the counts were requested
 	Jobs      []ListedJob      `json:"jobs"`
 	Truncated bool             `json:"truncated"`
+	// History is false if the group does not record finished jobs, so that their counts are always 0.
+	// It is nil if the user may not read the group's settings.
+	History *bool `json:"history"`
+
+	mayHaveDeadLetters bool
 }
 
+const deadLettersHint = "To list the dead letters, use millrace dlq list.\n"
+
 func (l JobList) String() string {
-	if l.State == "" {
-		t := newTable("STATE", "JOBS")
-		for _, state := range xqreply.ListedStates() {
-			t.add(state, strconv.FormatInt(l.Counts[state], 10))
+	switch {
+	case l.State == "":
+		return l.formatCounts()
+	case l.State == xqreply.JobDead && l.mayHaveDeadLetters && len(l.Jobs) == 0:
+		return cmp.Or(l.whyNoRecords(), "No dead jobs are recorded.\n") + deadLettersHint
+	case len(l.Jobs) > 0:
+		return l.formatJobs()
+	case needsRecord(l.State) && l.whyNoRecords() != "":
+		return l.whyNoRecords()
+	}
+	return "No jobs are " + l.State + ".\n"
+}
+
+// needsRecord reports whether the jobs in a state are known only from the history.
+func needsRecord(state string) bool {
+	return state == xqreply.JobDone || state == xqreply.JobDead || state == xqreply.JobCancelled
+}
+
+// whyNoRecords returns "" if the group is known to record its finished jobs.
+func (l JobList) whyNoRecords() string {
+	records := l.Counts[xqreply.JobDone] + l.Counts[xqreply.JobDead] + l.Counts[xqreply.JobCancelled]
+	switch {
+	case records > 0:
+		return ""
+	case l.History == nil:
+		return "No finished jobs are recorded. A group records them only if it has --history.\n"
+	case !*l.History:
+		return "Finished jobs are not recorded. To record them, use millrace group set --history.\n"
+	}
+	return ""
+}
+
+func (l JobList) formatCounts() string {
+	t, notes := newTable("STATE", "JOBS"), l.whyNoRecords()
+	for _, state := range xqreply.ListedStates() {
+		count := strconv.FormatInt(l.Counts[state], 10)
+		if needsRecord(state) && notes != "" {
+			count = "-"
 		}
-		return t.String()
+		t.add(state, count)
 	}
-	if len(l.Jobs) == 0 {
-		return "No jobs are " + l.State + ".\n"
+	if l.mayHaveDeadLetters && l.Counts[xqreply.JobDead] == 0 {
+		notes += deadLettersHint
 	}
+	if notes != "" {
+		notes = "\n" + notes
+	}
+	return t.String() + notes
+}
+
+func (l JobList) formatJobs() string {
 	t := newTable("JOB", "DUE OR FINISHED", "ATTEMPTS", "CONSUMER", "PROGRESS", "ERROR")
 	for _, j := range l.Jobs {
 		progress := ""
@@ -53,6 +101,11 @@ func (a *Admin) ListJobs(ctx context.Context, stream, group, state string, limit
 	}
 	l = JobList{State: state, Jobs: []ListedJob{}}
 	l.Counts, err = a.XQ(ctx).JobCounts(stream, group)
+	if err != nil {
+		return l, err
+	}
+	finished, err := a.XQ(ctx).FinishedJobs(stream, group)
+	l.History, l.mayHaveDeadLetters = finished.History, finished.History == nil || finished.Dead > 0
 	for cursor := ""; err == nil && state != "" && !l.Truncated; {
 		var page []xqreply.Job
 		page, cursor, err = a.XQ(ctx).Jobs(stream, group, state, cursor, min(limit-len(l.Jobs), pageOfJobs)+1)

@@ -59,9 +59,14 @@ func (j *jobs) List(ctx context.Context, r *millracev1.ListJobsRequest) (*millra
 
 func (j *jobs) Count(ctx context.Context, r *millracev1.CountJobsRequest) (*millracev1.JobCounts, error) {
 	n, err := j.xq(ctx).JobCounts(r.Stream, r.Group)
+	if err != nil {
+		return nil, err
+	}
+	finished, err := j.xq(ctx).FinishedJobs(r.Stream, r.Group)
 	return &millracev1.JobCounts{
 		Scheduled: n[xqreply.JobScheduled], Waiting: n[xqreply.JobWaiting], Running: n[xqreply.JobRunning], Retrying: n[xqreply.JobRetrying],
 		Parked: n[xqreply.JobParked], Done: n[xqreply.JobDone], Dead: n[xqreply.JobDead], Cancelled: n[xqreply.JobCancelled],
+		History: finished.History,
 	}, err
 }
 

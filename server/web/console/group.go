@@ -98,7 +98,10 @@ func (page *groupPage) PendingURL(pairs ...any) string {
 
 // OtherWork returns the counts that the tabs of a work queue lack.
 func (page *groupPage) OtherWork() []stat {
-	inTabs := []string{"In flight", "Delayed", "Parked", "Released", "Dead-lettered"}
+	inTabs := []string{"In flight", "Delayed", "Parked", "Released"}
+	if page.Jobs == nil || page.Jobs.HasHistory {
+		inTabs = append(inTabs, "Dead-lettered")
+	}
 	return slices.DeleteFunc(page.Policy().Work(), func(s stat) bool { return slices.Contains(inTabs, s.Name) })
 }
 

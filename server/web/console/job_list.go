@@ -29,6 +29,7 @@ type jobTab struct {
 	State, Label string
 	Count        int64
 	AtMost       bool // Count is an upper bound
+	Unrecorded   bool // the state needs a history, which the queue lacks
 }
 
 // jobRow is a job in a list. Its entry has no fields if they are gone or unreadable.
@@ -65,7 +66,11 @@ func (r *request) jobList(p subject, g *overview.Group) (*jobList, error) {
 	settings := policyOf(g.Settings)
 	l := &jobList{HasHistory: settings.has("HISTORY"), DeadLetters: settings.DeadLetters()}
 	for _, state := range xqreply.ListedStates() {
-		tab := jobTab{state, strings.ToUpper(state[:1]) + state[1:], counts[state], state == xqreply.JobWaiting && settings.has("FILTER") && counts[state] > 0}
+		tab := jobTab{
+			State: state, Label: strings.ToUpper(state[:1]) + state[1:], Count: counts[state],
+			AtMost:     state == xqreply.JobWaiting && settings.has("FILTER") && counts[state] > 0,
+			Unrecorded: !l.HasHistory && !job{xqreply.Job{State: state}}.Unfinished(),
+		}
 		l.Tabs = append(l.Tabs, tab)
 		if state == r.shownState(counts) {
 			l.Tab = tab

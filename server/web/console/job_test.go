@@ -104,6 +104,16 @@ func TestQueuePageHasPages(t *testing.T) {
 	r.Shows(queuePath+"&state=dead", "keeps no history", "{s}.dead")
 }
 
+func TestQueuePageShowsNoZeroForWhatIsNotRecorded(t *testing.T) {
+	_, c, r := jobConsole(t, "")
+	for _, tab := range []string{"Done", "Dead", "Cancelled"} {
+		r.Shows(queuePath, ">"+tab+` <span class="soft" title="Not recorded`)
+	}
+	r.Shows(queuePath, "Dead-lettered", "{s}.dead")
+	c.Must(t, "XQ.ALTER s GROUP g HISTORY 600000")
+	r.Shows(queuePath+"&state=dead", `>Dead <span class="soft">0<`, "No dead jobs are recorded.", "{s}.dead")
+}
+
 func TestConsoleRetriesJobs(t *testing.T) {
 	const retry = "/job/retry?key=s&group=g"
 	for _, history := range []string{"", " HISTORY 600000"} {
