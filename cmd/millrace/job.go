@@ -127,9 +127,22 @@ func (e outcomeError) exitCode() int {
 
 func newJobRetry() *cobra.Command {
 	c := newClientCommand("retry stream id|name ...", "Retry parked jobs, or end the backoff of retrying ones",
-		"  millrace job retry jobs 1798761600000-0")
+		"  millrace job retry jobs 1798761600000-0\n  millrace job retry jobs --all")
 	group := c.addQueue()
+	all := c.own.Flags.Bool("all", false, "retry all jobs that are parked or retrying now, oldest first")
+	c.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case *all && len(args) > 1:
+			return usageError{errors.New("--all cannot be combined with IDs or names")}
+		case !*all && len(args) == 1:
+			return usageError{errors.New("pass the IDs or names of the jobs, or --all")}
+		}
+		return wantArgs(1, math.MaxInt)(cmd, args)
+	}
 	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		if *all {
+			return a.RetryAllJobs(ctx, args[0], *group)
+		}
 		return a.RetryJobs(ctx, args[0], *group, args[1:])
 	})
 }

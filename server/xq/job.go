@@ -110,11 +110,6 @@ func (c Client) FinishedJobs(stream, group string) (FinishedJobs, error) {
 	return FinishedJobs{&history, g.Dead}, err
 }
 
-// Retry retries parked and retrying jobs now, and reports for each whether it was in one of those states.
-func (c Client) Retry(stream, group string, ids ...string) ([]bool, error) {
-	return c.once(append([]any{"XQ.RETRY", stream, group}, redisconn.Args(ids)...)...).BoolSlice()
-}
-
 // WorkQueues returns the groups of a stream that are work queues.
 func (c Client) WorkQueues(stream string) ([]xqreply.Group, error) {
 	info, err := c.Info(stream)

@@ -200,3 +200,26 @@ func (a *Admin) RetryJobs(ctx context.Context, stream, group string, refs []stri
 	}
 	return done(len(refs), "Retried %s.", count), nil
 }
+
+// RetryAllJobs retries the jobs that are parked or retrying now, oldest first.
+func (a *Admin) RetryAllJobs(ctx context.Context, stream, group string) (Done, error) {
+	group, err := a.chooseQueue(ctx, stream, group)
+	if err != nil {
+		return Done{}, err
+	}
+	// In this order, the listing also finds a job that is parked meanwhile.
+	jobs, err := a.XQ(ctx).FailedJobs(stream, group, xqreply.JobRetrying, xqreply.JobParked)
+	if err != nil {
+		return Done{}, err
+	}
+	retried, err := a.XQ(ctx).RetryInOrder(stream, group, jobs)
+	count := display.Count(retried, "job", "jobs")
+	switch {
+	case err != nil:
+		return Done{}, fmt.Errorf("stopped after retrying %s: %w", count, err)
+	case retried < len(jobs):
+		skipped := display.Count(len(jobs)-retried, "job that is", "jobs that are")
+		return done(retried, "Retried %s. Skipped %s no longer parked or retrying, or replaced by a later entry.", count, skipped), nil
+	}
+	return done(retried, "Retried %s.", count), nil
+}

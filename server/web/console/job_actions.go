@@ -11,10 +11,9 @@ import (
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/streams"
 )
-
-// maxRetried is how many jobs one click retries.
-const maxRetried = 10_000
 
 var errNoJobSelected = errors.New("select at least one job")
 
@@ -90,7 +89,7 @@ func cancelJobs(r *request, p subject) (string, error) {
 	return partly(len(cancelled), "Cancelled "+describeJobs(cancelled)+".", err)
 }
 
-// retryJobs retries the selected jobs, or all in a state.
+// retryJobs retries the selected jobs, or all that are in a state now, oldest first.
 func retryJobs(r *request, p subject) (string, error) {
 	g, err := r.group(p)
 	if err != nil {
@@ -100,19 +99,18 @@ func retryJobs(r *request, p subject) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var pending []string
-	var dead []job
+	var pending, dead []xq.FailedJob
 	for _, j := range jobs {
 		if j.DeadID != "" {
 			dead = append(dead, j)
-		} else if j.ID != "" {
-			pending = append(pending, j.ID)
+		} else if !j.ID.IsZero() {
+			pending = append(pending, j)
 		}
 	}
-	retried, err := r.retryPending(p, pending)
+	retried, err := r.xq().RetryInOrder(string(p.Stream), string(p.Group), xq.SortOldestFirst(pending))
 	if err == nil {
 		var redriven int
-		redriven, err = r.retryDead(p, deadLettersOr(policyOf(g.Settings).DeadLetters(), p), dead)
+		redriven, err = r.retryDead(p, deadLettersOr(policyOf(g.Settings).DeadLetters(), p), xq.SortOldestFirst(dead))
 		retried += redriven
 	}
 	if left := len(jobs) - retried; err == nil && left > 0 {
@@ -121,53 +119,24 @@ func retryJobs(r *request, p subject) (string, error) {
 	return partly(retried, "Retried "+display.Count(retried, "job", "jobs")+".", err)
 }
 
-func (r *request) jobsToRetry(p subject, g *overview.Group) (jobs []job, _ error) {
+// jobsToRetry returns the jobs that a form selects. A name that has no job gets the ID 0-0.
+func (r *request) jobsToRetry(p subject, g *overview.Group) (jobs []xq.FailedJob, _ error) {
 	if state := r.PostFormValue("all"); state != "" {
-		return r.jobsIn(p, state)
+		return r.xq().FailedJobs(string(p.Stream), string(p.Group), state)
 	}
 	refs, err := r.selectedJobs()
 	deadline := time.Now().Add(searchTimeout)
 	for i := 0; i < len(refs) && err == nil; i++ {
 		var j job
 		j, err = r.job(p, g, refs[i], deadline)
-		jobs = append(jobs, j)
+		id, _ := streams.ParseID([]byte(j.ID), 0)
+		jobs = append(jobs, xq.FailedJob{ID: id, DeadID: j.DeadID})
 	}
 	return jobs, err
 }
 
-// jobsIn returns about maxRetried of the jobs in a state at most, without those that were redriven already.
-func (r *request) jobsIn(p subject, state string) (jobs []job, _ error) {
-	const pageSize = 1000
-	for cursor := ""; ; {
-		page, next, err := r.xq().Jobs(string(p.Stream), string(p.Group), state, cursor, pageSize)
-		for _, j := range page {
-			if j.RedrivenAs == "" {
-				jobs = append(jobs, job{xqreply.Job{ID: j.ID, DeadID: j.DeadID}})
-			}
-		}
-		if err != nil || next == "" || len(jobs) >= maxRetried {
-			return jobs, err
-		}
-		cursor = next
-	}
-}
-
-func (r *request) retryPending(p subject, ids []string) (retried int, _ error) {
-	for part := range slices.Chunk(ids, pendingPage) {
-		replies, err := r.xq().Retry(string(p.Stream), string(p.Group), part...)
-		if err != nil {
-			return retried, err
-		}
-		for _, ok := range replies {
-			retried += asInt(ok)
-		}
-	}
-	return retried, nil
-}
-
-// retryDead redrives the dead letters of jobs, oldest first, because some may become new entries.
-func (r *request) retryDead(p subject, deadLetters display.Text, jobs []job) (redriven int, _ error) {
-	slices.SortFunc(jobs, func(a, b job) int { return compareIDs(a.DeadID, b.DeadID) })
+// retryDead redrives the dead letters of jobs, in the given order.
+func (r *request) retryDead(p subject, deadLetters display.Text, jobs []xq.FailedJob) (redriven int, _ error) {
 	for part := range slices.Chunk(jobs, deadLetterPage) {
 		replies, err := r.pipeline(len(part), func(i int) []any {
 			return []any{"XQ.REDRIVE", deadLetters, p.Stream, p.Group, part[i].DeadID, part[i].DeadID}

@@ -214,11 +214,3 @@ func (l *jobList) WhenLabel() string {
 	}
 	return "Next attempt"
 }
-
-// RetriedAtOnce describes how many of the tab's jobs one click retries.
-func (l *jobList) RetriedAtOnce() string {
-	if l.Tab.Count > maxRetried {
-		return display.Number(maxRetried)
-	}
-	return "all"
-}
