@@ -29,6 +29,17 @@ import (
 // current time, respectively. It is therefore safe to append the same slice again after ErrUnconfirmed. The extension "version" is
 // reserved.
 func (s *Store) Append(ctx context.Context, id string, expected int64, events ...messaging.Event) (version int64, err error) {
+	return s.append(ctx, id, expected, wholeLimits, events)
+}
+
+// Begin is like Append for a new aggregate, but uses only half of the topic's REFUSE and REFUSEBYTES.
+// Use it if a consumer of the topic appends the later events: in a topic that new aggregates have
+// filled, it could neither append nor acknowledge.
+func (s *Store) Begin(ctx context.Context, id string, events ...messaging.Event) (version int64, err error) {
+	return s.append(ctx, id, 0, halfOfLimits, events)
+}
+
+func (s *Store) append(ctx context.Context, id string, expected int64, divisor int, events []messaging.Event) (version int64, err error) {
 	if id == "" || expected < 0 {
 		return 0, messaging.Permanent(fmt.Errorf("append to aggregate %q after version %d: the ID must not be empty, and the version must not be negative",
 			id, expected))
@@ -47,7 +58,7 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 			return 0, messaging.Permanent(fmt.Errorf("append event %d to %s: %w", n, id, err))
 		}
 	}
-	args, err := scriptArgs(expected, msgs)
+	args, err := scriptArgs(expected, divisor, msgs)
 	if err != nil {
 		return 0, messaging.Permanent(fmt.Errorf("append to %s: %w", id, err))
 	}

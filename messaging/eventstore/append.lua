@@ -1,11 +1,13 @@
 -- KEYS: the aggregate, the topic.
 -- ARGV: the mode, the expected ID of the newest event, the first and the last ID of the new events,
--- and their number. Then for each event: its ID, how many strings its fields have, and these strings.
+-- their number, and a divisor for the topic's limits. Then for each event: its ID, how many strings
+-- its fields have, and these strings.
 -- Returns nil if the events are added. Otherwise it returns the events that have their IDs.
 local aggregate, topic = KEYS[1], KEYS[2]
 local mode, expectedID, firstID, lastID = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local count = tonumber(ARGV[5])
-local firstEvent = 6
+local divisor = tonumber(ARGV[6])
+local firstEvent = 7
 local unique = redis.error_reply('UNIQUE the topic has UNIQUEBY')
 
 -- Returns the positions in ARGV of the first and the last field string of the event at a position.
@@ -68,12 +70,18 @@ end
 -- Returns an error if a limit would reject the last event: FULL, unless waiting cannot help.
 local function checkLimit(key, stream, setting, used, added)
   local limit = tonumber(stream[setting])
+  if key == topic and divisor > 1 then
+    limit = math.floor(limit / divisor)
+    setting = 'half of the ' .. setting
+  else
+    setting = 'the ' .. setting
+  end
   if added >= limit then
-    return redis.error_reply('ERR the events exceed the ' .. setting .. ' of ' .. key ..
+    return redis.error_reply('ERR the events exceed ' .. setting .. ' of ' .. key ..
       ': append fewer at once, or raise the limit')
   end
   if used + added >= limit then
-    return redis.error_reply('FULL The events do not fit within the ' .. setting .. ' of ' .. key)
+    return redis.error_reply('FULL The events do not fit within ' .. setting .. ' of ' .. key)
   end
 end
 

@@ -34,6 +34,12 @@ const (
 	rejectEmpty = "reject-empty"
 )
 
+// The divisors of the topic's REFUSE and REFUSEBYTES.
+const (
+	wholeLimits  = 1
+	halfOfLimits = 2
+)
+
 // A script that exceeds a limit of the interpreter ends at once, and its writes stay. These limits
 // are therefore checked before it is sent.
 const (
@@ -46,9 +52,9 @@ const (
 )
 
 // scriptArgs returns the script's ARGV after the mode, for messages that follow the expected version.
-func scriptArgs(expected int64, msgs []messaging.Message) ([]any, error) {
+func scriptArgs(expected int64, divisor int, msgs []messaging.Message) ([]any, error) {
 	count := int64(len(msgs))
-	args := []any{entryID(expected), entryID(expected + 1), entryID(expected + count), count}
+	args := []any{entryID(expected), entryID(expected + 1), entryID(expected + count), count, divisor}
 	for i := range msgs {
 		version := expected + int64(i) + 1
 		fields := millrace.Fields(&msgs[i])

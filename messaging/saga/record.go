@@ -47,6 +47,10 @@ func (sa *Saga[S]) store(ctx context.Context, r record, expected int64) error {
 	if r.cause != "" {
 		e.Extensions[extensionCause] = clip.Text(r.cause, maxCause)
 	}
+	if expected == 0 { // new sagas must leave space for the steps of the running ones
+		_, err := sa.Store.Begin(ctx, r.id, e)
+		return err
+	}
 	_, err := sa.Store.Append(ctx, r.id, expected, e)
 	return err
 }
