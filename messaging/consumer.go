@@ -51,7 +51,7 @@ type Consumer struct {
 	OnRetry func(m Message, err error)
 	// Defaults, if not nil, keeps the consumer from replacing the settings of its group. It then changes
 	// only those that its fields name, and the order by key. It raises the group's limit of attempts to
-	// Retry.Attempts, but never lowers it.
+	// Retry.Attempts, but never lowers it. Even brief retries then wait in the server, under its rules.
 	Defaults *GroupDefaults
 }
 

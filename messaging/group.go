@@ -6,9 +6,9 @@ import "time"
 // with a dead-letter topic. They need Millrace 0.6.
 type GroupDefaults struct {
 	History time.Duration // see Consumer.History
-	// Retention is the age at which acknowledged messages are deleted. It is set only if the topic has
-	// no other group, no limits and no compaction.
-	Retention time.Duration
+	// DeleteAcked makes the topic delete each message once it is acknowledged. It is set only if the
+	// topic has no other group, no limits and no compaction.
+	DeleteAcked bool
 }
 
 // GroupSource is a Source that supports Subscription.Defaults, and so follows settings of the group

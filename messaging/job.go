@@ -70,7 +70,7 @@ func (e *JobError) Error() string {
 	text := fmt.Sprintf("the job is %s", e.Job.State)
 	switch {
 	case e.Job.State == JobUnknown:
-		return text + ": it does not exist, its queue was deleted, or Consumer.History does not cover when it finished"
+		return text + ": it does not exist, was cancelled before it was due, its queue was deleted, or the group's History does not cover when it finished"
 	case e.Job.Error != "":
 		return text + ": " + e.Job.Error
 	}

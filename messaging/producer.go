@@ -111,7 +111,7 @@ func (p *Producer) PublishEach(ctx context.Context, msgs []Message, done func(i 
 	return failed
 }
 
-var errWindow = errors.New("the outage was too long for the deduplication window")
+var errWindow = errors.New("the outage was too long for the deduplication window, which for a delayed job is its delay")
 
 // Try calls f until it succeeds or returns an error that Classify reports as Hopeless. If ctx is done first, the error wraps both the
 // cause of ctx and the last error of f. timeout is used if ctx has no deadline; 0 means 30 s.

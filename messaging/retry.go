@@ -24,7 +24,7 @@ type Postponement struct {
 	Err      error         // of the failed attempt
 }
 
-// The range of delays that a retry waits in the system. A shorter one is not worth a redelivery.
+// The range of backoffs that a retry waits in the system. A shorter one is not worth a redelivery.
 const (
 	minDelay = time.Second
 	maxDelay = 30 * 24 * time.Hour
@@ -55,7 +55,9 @@ func (s *session) retry(f *flight, class Class, err error) {
 	}
 	// An outage would fail the other messages too, so it must keep the consumer from fetching them.
 	isOutage := class == Blameless && !requested
-	if isOutage || nominal < minDelay || nominal > maxDelay || !s.canPostpone(f) {
+	// With Defaults, an operator may have paused the group or limited its rate.
+	isBrief := nominal < minDelay && !requested && s.Defaults == nil
+	if isOutage || isBrief || nominal > maxDelay || !s.canPostpone(f) {
 		s.retryHere(f)
 		return
 	}

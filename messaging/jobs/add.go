@@ -29,7 +29,8 @@ const (
 type Options struct {
 	// ID makes it safe to repeat an Add: the queue drops a job of any type whose ID it has seen within its
 	// deduplication window, by default 100 s. The ID of a delayed job is remembered until the job is due.
-	// A recurring job needs an ID, as the name of its schedule.
+	// A recurring job needs an ID, as the name of its schedule. Delayed and recurring jobs share one set of
+	// names, which is separate from the IDs of other jobs.
 	ID    string
 	Delay time.Duration // with Every, the time until the first job
 
@@ -85,7 +86,8 @@ func (q *Queue) add(ctx context.Context, name string, data any, options []Option
 		mayBeStored = mayBeStored || uncertain
 		return err
 	})
-	if err != nil && (mayBeStored || messaging.Classify(err) != messaging.Hopeless) {
+	mayBeStored = mayBeStored || (o.recurs() && messaging.Classify(err) != messaging.Hopeless)
+	if err != nil && mayBeStored {
 		return "", fmt.Errorf("%w: %w", messaging.ErrUnconfirmed, err)
 	}
 	return id, err
@@ -93,6 +95,9 @@ func (q *Queue) add(ctx context.Context, name string, data any, options []Option
 
 // entry returns the entry for a job, without its delay.
 func (q *Queue) entry(name string, data any, o *Options) (millrace.Entry, error) {
+	if q.name == "" {
+		return millrace.Entry{}, errNoName
+	}
 	encoded, err := json.Marshal(data)
 	if err := errors.Join(checkName(name), o.check(q.Prioritized), err); err != nil {
 		return millrace.Entry{}, err
@@ -117,8 +122,10 @@ func (q *Queue) entry(name string, data any, o *Options) (millrace.Entry, error)
 	return e, nil
 }
 
+func (o *Options) recurs() bool { return o.Cron != "" || o.Every != 0 }
+
 func (o *Options) check(prioritized bool) error {
-	recurs := o.Cron != "" || o.Every != 0
+	recurs := o.recurs()
 	switch {
 	case o.Cron != "" && (o.Every != 0 || o.Delay > 0):
 		return errors.New("the option Cron cannot be combined with Every or Delay")

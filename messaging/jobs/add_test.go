@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -54,6 +57,7 @@ func TestAddRejectsWhatTheServerWouldIgnore(t *testing.T) {
 		{setup: []string{"XQ.TOPIC jobs KEY unique"}, options: jobs.Options{Unique: "u"}, want: "not a sharded topic"},
 		{setup: []string{"XQ.TOPIC jobs"}, options: jobs.Options{Key: "k"}, want: "without a KEY"},
 		{setup: []string{"XQ.TOPIC jobs KEY type"}, options: jobs.Options{Key: "k"}, want: "sharded by the field type"},
+		{setup: []string{"XQ.SET jobs UNIQUEBY key"}, options: jobs.Options{Key: "k"}, want: "would drop jobs that share a Key"},
 		{setup: []string{"XQ.SET jobs UNIQUEBY doc"}, options: jobs.Options{Unique: "u"}, want: "UNIQUEBY doc"},
 		{setup: []string{"XQ.SET jobs COMPACTBY unique"}, options: jobs.Options{Unique: "u"}, want: "COMPACTBY unique"},
 		{setup: []string{group, "XQ.SET jobs GROUP workers FILTER type echo"}, options: jobs.Options{Unique: "u"}, want: `filters on "type"`},
@@ -83,10 +87,40 @@ func TestAddRejectsInvalidArguments(t *testing.T) {
 	_, spaced := jobs.Type[int, int]{Name: "a b"}.Add(ctx, s.Queue, 1)
 	_, noJSON := jobs.Type[float64, int]{Name: "a"}.Add(ctx, s.Queue, math.NaN())
 	_, twice := echo.Add(ctx, s.Queue, "", jobs.Options{}, jobs.Options{})
-	for i, err := range []error{unnamed, spaced, noJSON, twice} {
+	_, nowhere := echo.Add(ctx, jobs.NewQueue(s.Broker(), ""), "")
+	for i, err := range []error{unnamed, spaced, noJSON, twice, nowhere} {
 		if messaging.Classify(err) != messaging.Hopeless || s.do("EXISTS jobs") != "0" {
 			t.Errorf("call %d: %v", i, err)
 		}
+	}
+}
+
+func TestAddThatWasRefusedIsNotUnconfirmed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "XQ.SET jobs REFUSE 1", "XADD jobs * type echo data 1")
+	ctx, cancel := context.WithCancel(t.Context())
+	s.Broker().Client().AddHook(cancelsAtFull(cancel))
+	if _, err := echo.Add(ctx, s.Queue, ""); !errcode.Is(err, errcode.Full) || errors.Is(err, messaging.ErrUnconfirmed) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// cancelsAtFull is a hook that is called after a FULL reply.
+type cancelsAtFull func()
+
+func (cancelsAtFull) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (cancelsAtFull) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+func (cancel cancelsAtFull) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		err := next(ctx, cmd)
+		if errcode.Is(err, errcode.Full) {
+			cancel()
+		}
+		return err
 	}
 }
 
@@ -122,8 +156,8 @@ func TestDelayedAndRecurringJobs(t *testing.T) {
 	s.server.Advance(time.Hour)
 	s.wantResult(delayed, "first")
 	s.wantResult("digest", "new")
-	if entries := s.do("XRANGE jobs - +"); strings.Contains(entries, "never") {
-		t.Errorf("a job is early: %s", entries)
+	if counts := must.Get(s.Counts(t.Context()))(t); counts.Scheduled != 2 || s.await("sync", messaging.JobScheduled, 0).Due.IsZero() {
+		t.Errorf("want only the recurring jobs to be scheduled: %+v", counts)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/errcode"
@@ -93,6 +94,10 @@ func (v *view) checkOrder(o *Options) error {
 		return unsupported("the topic is sharded by the field %s, so it cannot keep the order of a Key", v.Layout.Key)
 	case v.Layout.Shards > 0:
 		needs = "ORDERBY " + v.Layout.Key
+	}
+	_, field, _ := strings.Cut(needs, " ")
+	if unique, _ := queueopts.Get(v.Settings, "UNIQUEBY"); slices.Equal(unique, []string{field}) {
+		return unsupported("the stream has UNIQUEBY %s, so it would drop jobs that share a %s", field, option)
 	}
 	group, _ := v.Group(Group)
 	switch has := queueopts.Sorting(group.Settings); {

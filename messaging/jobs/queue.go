@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/messaging"
@@ -10,6 +11,8 @@ import (
 
 // Group is the consumer group of typed jobs, which is also the default of the Node.js and Python packages.
 const Group = "workers"
+
+var errNoName = errors.New("the queue has no name")
 
 // Queue is a stream or a sharded topic with typed jobs. Its methods are safe for concurrent use, and
 // retry through outages. It needs Millrace 0.6.

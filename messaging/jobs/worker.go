@@ -16,7 +16,7 @@ const (
 	defaultAttempts   = 25
 	defaultMinBackoff = 2 * time.Second
 	defaultMaxBackoff = 2 * time.Hour
-	defaultKeep       = 24 * time.Hour
+	defaultHistory    = 24 * time.Hour
 
 	defaultConcurrency = 16
 )
@@ -64,7 +64,7 @@ func (r *Runner) Run(ctx context.Context) error {
 		Handler: types.handle, Policy: types.policy, Classify: messaging.ClassifyMarked,
 		Retry:       messaging.Retry{Attempts: types.mostAttempts(), Min: defaultMinBackoff, Max: defaultMaxBackoff},
 		Concurrency: concurrency, Prefetch: cmp.Or(r.Prefetch, concurrency), Drain: r.Drain, Logger: logger,
-		Lease: r.Lease, History: r.History, Defaults: &messaging.GroupDefaults{History: defaultKeep, Retention: defaultKeep},
+		Lease: r.Lease, History: r.History, Defaults: &messaging.GroupDefaults{History: defaultHistory, DeleteAcked: true},
 	}
 	c.OnRetry = func(m messaging.Message, err error) {
 		logger.Warn("job will be retried", "queue", m.Topic, "type", typeOf(&m), "id", m.ID, "attempt", m.Attempt, "err", err)
@@ -79,6 +79,9 @@ func (r *Runner) Run(ctx context.Context) error {
 type handlers map[string]Handler
 
 func (r *Runner) types() (handlers, error) {
+	if r.queue.name == "" {
+		return nil, errNoName
+	}
 	if len(r.handlers) == 0 {
 		return nil, errors.New("the worker has no handlers")
 	}

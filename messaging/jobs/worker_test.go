@@ -28,7 +28,7 @@ func TestWorkerChangesOnlyWhatItNames(t *testing.T) {
 		group     = "XGROUP CREATE jobs workers 0 MKSTREAM"
 		set       = "XQ.SET jobs GROUP workers ACKWAIT 9000 "
 		defaults  = "ACKWAIT 30000 DEADLETTER 7 {jobs}.dead ORDERBY key CONSUMERIDLE 3600000 HISTORY 86400000"
-		retention = "MAXAGE 86400000 ACKED"
+		retention = "MAXLEN 0 ACKED"
 	)
 	for name, row := range map[string]struct {
 		setup         []string
@@ -131,6 +131,53 @@ func TestJobThatCrashesItsWorkersEndsAtItsOwnLimit(t *testing.T) {
 	s.do("XGROUP DELCONSUMER jobs workers killed")
 	s.work(withAttempts("echo", 2).Handle(echoes))
 	s.wantResult(id, "the job is dead: "+messaging.ErrDeliveries.Error())
+}
+
+func TestJobKeepsItsErrorIfItsAttemptsAreLowered(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	stop := s.work(withAttempts("echo", 5).Handle(fails))
+	id := s.add(echo, "")
+	s.await(id, messaging.JobRetrying, 1)
+	stop()
+	s.do("XQ.RETRY jobs workers " + id)
+	s.work(withAttempts("echo", 1).Handle(echoes))
+	s.wantResult(id, "the job is dead: boom")
+}
+
+func TestBriefRetriesObeyTheOperator(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	hasty := jobs.Type[string, string]{Name: "echo", Retry: messaging.Retry{Min: time.Millisecond, Max: time.Millisecond}}
+	s.work(hasty.Handle(func(ctx context.Context, text string) (string, error) {
+		if jobs.Current(ctx).Attempt == 3 {
+			s.do("XQ.PAUSE jobs workers")
+		}
+		if jobs.Current(ctx).Attempt <= 3 {
+			return "", errBoom
+		}
+		return text, nil
+	}))
+	id := s.add(hasty, "resumed", jobs.Options{Key: "k"})
+	s.await(id, messaging.JobRetrying, 3)
+	s.do("XQ.RESUME jobs workers")
+	s.wantResult(id, "resumed")
+	s.await(id, messaging.JobDone, 4)
+}
+
+func TestRecreatedGroupRunsNoFinishedJobAgain(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	var runs atomic.Int64
+	s.work(echo.Handle(func(context.Context, string) (string, error) { return fmt.Sprint(runs.Add(1)), nil }))
+	ordered := jobs.Options{Key: "k"}
+	s.wantResult(s.add(echo, "", ordered), "1")
+	s.do("XGROUP DESTROY jobs workers")
+	waittest.Until(t, "the group is recreated", func() bool {
+		_, group := s.settings()
+		return group != ""
+	})
+	s.wantResult(s.add(echo, "", ordered), "2")
 }
 
 func TestUnknownTypeWaitsForItsWorker(t *testing.T) {

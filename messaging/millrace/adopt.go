@@ -104,7 +104,7 @@ func (m *member) raisedLimit(settings []string) []any {
 }
 
 func (m *member) setDefaultRetention(ctx context.Context, topic string, stream xqreply.Info) error {
-	words := (&TopicSettings{MaxAge: m.s.Defaults.Retention}).limitWords()
+	words := (&TopicSettings{DeleteAcked: m.s.Defaults.DeleteAcked}).limitWords()
 	configured := hasAny(stream.Settings, "MAXLEN", "MAXAGE", "MAXBYTES", "REFUSE", "REFUSEBYTES", "COMPACTBY")
 	if words == nil || configured || len(stream.Groups) != 1 {
 		return nil

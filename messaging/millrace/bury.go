@@ -2,9 +2,11 @@ package millrace
 
 import (
 	"context"
+	"errors"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -20,6 +22,7 @@ func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) e
 	if held, err := m.stillHeld(ctx, d); err != nil || len(held) == 0 {
 		return err
 	}
+	cause = m.lastReported(ctx, d, cause)
 	switch {
 	case !m.serverBuries(d.Receipt.(receipt).topic):
 		return m.publishDeadLetter(ctx, d, cause)
@@ -27,6 +30,19 @@ func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) e
 		return m.nack(ctx, d, "FATAL", cause)
 	}
 	return m.nack(ctx, d, "FAIL", cause) // the delivery count has reached the group's limit
+}
+
+// lastReported replaces ErrDeliveries with the error of the last attempt, if that was no crash. The
+// limit of attempts was then lowered while the message awaited its retry.
+func (m *member) lastReported(ctx context.Context, d *messaging.Delivery, cause error) error {
+	if !m.has.jobs || !errors.Is(cause, messaging.ErrDeliveries) {
+		return cause
+	}
+	job, _ := xqreply.JobOf(m.client.Do(ctx, "XQ.JOB", d.Topic, m.s.Group, d.JobID)) // without a reply, cause stays
+	if job.FailureReported() {
+		return errors.New(job.Error)
+	}
+	return cause
 }
 
 func (m *member) publishDeadLetter(ctx context.Context, d *messaging.Delivery, cause error) error {

@@ -16,7 +16,7 @@ import (
 
 var (
 	errNoQueues = errors.New("the server has no work queues")
-	errTooOld   = errors.New("the server is Redis, or is at a lower level")
+	errTooOld   = errors.New("the server is at a lower level, or is Redis or a Sentinel")
 )
 
 func needsJobs(feature string, cause error) error {

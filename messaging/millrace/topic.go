@@ -25,7 +25,10 @@ type TopicSettings struct {
 	MaxLen   int64
 	MaxAge   time.Duration
 	MaxBytes int64
+	// DeleteAcked deletes each message as soon as all groups have acknowledged it. It excludes MaxLen.
+	DeleteAcked bool
 	// At Refuse messages or RefuseBytes, the topic rejects new messages, and Producer retries them.
+	// Acknowledged messages count until retention has deleted them.
 	Refuse, RefuseBytes int64
 	// UniqueBy names a field: "key" for Message.Key, or a header. Publishing adds nothing while a message
 	// with the same value waits for its first delivery. It needs Millrace 0.7.
@@ -40,8 +43,8 @@ type TopicSettings struct {
 }
 
 // Configure changes the settings of a topic, which it creates if necessary. It retries as
-// Producer.Publish does. A program can call it at each start. It rejects a retention limit for a
-// compacted topic, whose keys would lose their values, unless the call has CompactBy too.
+// Producer.Publish does. A program can call it at each start. It rejects a change that combines
+// compaction with a retention limit, so that keys would lose their values, unless the call names both.
 //
 // From then on, the broker's deprecated fields do not apply to the topic. With empty settings, that is
 // the only effect, and Configure does not contact the server.
@@ -51,6 +54,9 @@ type TopicSettings struct {
 func (b *Broker) Configure(ctx context.Context, topic string, s TopicSettings) error {
 	if min(s.MaxLen, int64(s.MaxAge), s.MaxBytes, s.Refuse, s.RefuseBytes, int64(s.CompactAfter)) < 0 {
 		return messaging.Permanent(fmt.Errorf("configure topic %q: a setting is negative; use Unset to turn it off", topic))
+	}
+	if s.DeleteAcked && s.MaxLen != 0 {
+		return messaging.Permanent(fmt.Errorf("configure topic %q: DeleteAcked cannot be combined with MaxLen", topic))
 	}
 	b.mu.Lock()
 	maxLen := b.exempt[topic]
@@ -81,16 +87,34 @@ func (b *Broker) configure(ctx context.Context, topic string, s *TopicSettings) 
 	if err != nil {
 		return err
 	}
-	if s.limitWords() != nil && s.CompactBy == "" && !s.unsets("COMPACTBY") {
-		compacted, err := b.isCompacted(ctx, has, topic)
+	if s.limitWords() != nil || s.CompactBy != "" {
+		former, err := b.streamSettings(ctx, has, topic)
 		if err != nil {
 			return err
 		}
-		if compacted {
-			return messaging.Permanent(errors.New("it is compacted, and a retention limit would delete the latest value of keys; set CompactBy too if you intend that"))
+		if err := s.checkKeysSurvive(former); err != nil {
+			return messaging.Permanent(err)
 		}
 	}
 	return b.Failure(b.onStream(ctx, topic, append([]any{"XQ.ALTER", topic}, s.words(l)...)))
+}
+
+// checkKeysSurvive rejects a change that combines compaction with a retention limit, unless it names both.
+func (s *TopicSettings) checkKeysSurvive(former []string) error {
+	const loss = "would delete the latest values of keys"
+	compacted := hasAny(former, "COMPACTBY") && !s.unsets("COMPACTBY")
+	if compacted && s.CompactBy == "" {
+		return errors.New("it is compacted, and a retention limit " + loss + "; set CompactBy too if you intend that")
+	}
+	if compacted || s.CompactBy == "" {
+		return nil
+	}
+	for _, limit := range []string{"MAXLEN", "MAXAGE", "MAXBYTES"} {
+		if hasAny(former, limit) && !s.unsets(limit) && !slices.Contains(s.limitWords(), any(limit)) {
+			return fmt.Errorf("it has %s, which after CompactBy %s; Unset that limit, or set it too if you intend that", limit, loss)
+		}
+	}
+	return nil
 }
 
 // configureWithoutAlter records MaxLen for the XADDs to Redis.
@@ -122,6 +146,9 @@ func (s *TopicSettings) words(l layout) []any {
 
 func (s *TopicSettings) limitWords() []any {
 	words := slices.Concat(number("MAXLEN", s.MaxLen), number("MAXAGE", millis(s.MaxAge)), number("MAXBYTES", s.MaxBytes))
+	if s.DeleteAcked {
+		words = append(words, "MAXLEN", 0)
+	}
 	if words == nil {
 		return nil
 	}

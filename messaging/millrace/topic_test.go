@@ -38,12 +38,15 @@ func TestConfigureChangesOnlyWhatItNames(t *testing.T) {
 			{millrace.TopicSettings{MaxAge: time.Hour}, "MAXAGE 3600000 ACKED"},
 			{millrace.TopicSettings{UniqueBy: "key"}, "MAXAGE 3600000 ACKED UNIQUEBY key"},
 			{millrace.TopicSettings{CompactBy: "key"}, ""},
+			{millrace.TopicSettings{CompactBy: "key", Unset: []string{"UNIQUEBY"}}, ""},
 			{millrace.TopicSettings{MaxLen: -1}, ""},
+			{millrace.TopicSettings{MaxLen: 1, DeleteAcked: true}, ""},
 			{millrace.TopicSettings{Unset: []string{"MAXAGES"}}, ""},
 			{millrace.TopicSettings{CompactBy: "key", Unset: []string{"MAXAGE", "ACKED", "UNIQUEBY"}}, "COMPACTBY key"},
 			{millrace.TopicSettings{MaxAge: time.Hour}, ""},
 			{millrace.TopicSettings{MaxLen: 7, CompactBy: "key"}, "MAXLEN 7 ACKED COMPACTBY key"},
 			{millrace.TopicSettings{MaxBytes: 8, Refuse: 9, Unset: []string{"compactby"}}, "MAXLEN 7 MAXBYTES 8 ACKED REFUSE 9"},
+			{millrace.TopicSettings{DeleteAcked: true}, "MAXLEN 0 MAXBYTES 8 ACKED REFUSE 9"},
 		} {
 			err := b.Configure(t.Context(), topic, step.settings)
 			if step.want != "" {
