@@ -22,6 +22,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	typed "github.com/millrace-io/millrace/messaging/jobs"
+	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
 // The data of a job is a unique name, which is also its result.
@@ -119,6 +120,8 @@ func (j *jobTrial) start(delay time.Duration) {
 	for _, kind := range []string{"plain", "ordered", "delayed", "retried", "awaited"} {
 		j.handled[kind] = &activity{name: "the handler of " + kind + " jobs"}
 	}
+	keepEntries := millrace.TopicSettings{MaxAge: time.Hour} // for storedNames
+	must.OK(j.t, j.open().Broker().Configure(j.t.Context(), j.queue, keepEntries))
 	j.startWorker()
 	j.startWorker()
 
