@@ -110,7 +110,7 @@ func (l *Log) dropOldest() error {
 func (l *Log) recycleOrRemove(seg *segment) (recycled bool, err error) {
 	l.spare.mu.Lock()
 	defer l.spare.mu.Unlock()
-	if l.spare.f == nil && seg.size == l.o.SegmentBytes && seg.incarnation.number >= l.recycleFrom && !vfs.CopiesOnWrite(seg.f) {
+	if l.spare.f == nil && seg.size == l.o.SegmentBytes && seg.incarnation.number >= l.recycleFrom && vfs.Reusable(seg.f) {
 		if err := l.fs.Rename(seg.path, sparePath(l.dir)); err != nil {
 			return false, fmt.Errorf("recycle log segment: %w", err)
 		}

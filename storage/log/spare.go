@@ -293,7 +293,7 @@ func (l *Log) claimSpare(path string) (vfs.File, int64, error) {
 	return f, s.size, nil
 }
 
-// findSpare reuses the spare of an earlier run, or removes it if its size is wrong, or it reserves no space.
+// findSpare reuses the spare of an earlier run, or removes it if its size is wrong or it is not reusable.
 func (l *Log) findSpare() error {
 	f, err := l.fs.OpenFile(sparePath(l.dir), os.O_RDWR, 0)
 	if errors.Is(err, os.ErrNotExist) {
@@ -306,7 +306,7 @@ func (l *Log) findSpare() error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("open spare log segment: %w", err), f.Close())
 	}
-	if size != l.o.SegmentBytes || vfs.CopiesOnWrite(f) {
+	if size != l.o.SegmentBytes || !vfs.Reusable(f) {
 		return errors.Join(f.Close(), l.fs.Remove(sparePath(l.dir)))
 	}
 	l.putSpareLocked(f)

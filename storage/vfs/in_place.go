@@ -1,13 +1,32 @@
 package vfs
 
-// CopiesOnWrite reports whether overwriting f needs new disk space, although that of a new file would
-// not after Allocate. This is true of a file on btrfs that version 0.6.0 or older has created.
-func CopiesOnWrite(f File) bool {
-	c, ok := f.(interface{ copiesOnWrite() bool })
-	return ok && c.copiesOnWrite()
+// overwriting compares how a file is overwritten with how a new file would be after Allocate. The
+// two differ only on btrfs, for a file that an earlier version created, or after a change of the
+// data profile.
+type overwriting uint8
+
+const (
+	likeNewFile   overwriting = iota
+	needsSpace                // the file has copy-on-write, and a new file would not
+	unsafeInPlace             // the file lacks copy-on-write, but its data may have several copies
+)
+
+func overwritingOf(f File) overwriting {
+	if o, ok := f.(interface{ overwriting() overwriting }); ok {
+		return o.overwriting()
+	}
+	return likeNewFile
 }
 
-func (f *watchedFile) copiesOnWrite() bool {
+// CopiesOnWrite reports whether overwriting f needs new disk space, although that of a new file would
+// not after Allocate. This is true of a file on btrfs that version 0.6.0 or older has created.
+func CopiesOnWrite(f File) bool { return overwritingOf(f) == needsSpace }
+
+// Reusable reports whether f is as safe to overwrite as a new file after Allocate. A file is not
+// if CopiesOnWrite is true, or if it lacks copy-on-write on a btrfs that keeps several copies of it.
+func Reusable(f File) bool { return overwritingOf(f) == likeNewFile }
+
+func (f *watchedFile) overwriting() overwriting {
 	defer f.fs.end(f.fs.begin(0))
-	return CopiesOnWrite(f.inner)
+	return overwritingOf(f.inner)
 }

@@ -1,32 +1,103 @@
 package vfs
 
-import "golang.org/x/sys/unix"
+import (
+	"unsafe"
 
-// noCOW is the inode flag FS_NOCOW_FL.
-const noCOW = 0x00800000
+	"golang.org/x/sys/unix"
+)
 
-// btrfsFlags returns the inode flags of a file, or false unless it is on btrfs.
-func btrfsFlags(fd int) (flags uint32, ok bool) {
+// Constants of linux/fs.h, linux/btrfs.h and linux/btrfs_tree.h.
+const (
+	noCOW          = 0x00800000 // FS_NOCOW_FL
+	btrfsSpaceInfo = 0xc0109414 // BTRFS_IOC_SPACE_INFO, which needs no privileges
+
+	blockGroupData     = 1 << 0
+	blockGroupMetadata = 1 << 2
+	blockGroupRAID0    = 1 << 3
+)
+
+// btrfsFile is what determines whether a file on btrfs should have copy-on-write.
+type btrfsFile struct {
+	flags       uint32   // of the inode
+	blockGroups []uint64 // the flags of each kind of block group in the file system; nil if unknown
+}
+
+// statBtrfs returns false unless the file is on btrfs.
+func statBtrfs(fd int) (f btrfsFile, ok bool) {
 	var fs unix.Statfs_t
 	if unix.Fstatfs(fd, &fs) != nil || uint32(fs.Type) != unix.BTRFS_SUPER_MAGIC {
-		return 0, false
+		return f, false
 	}
 	flags, err := unix.IoctlGetUint32(fd, unix.FS_IOC_GETFLAGS)
-	return flags, err == nil
+	return btrfsFile{flags, blockGroups(fd)}, err == nil
 }
 
-// overwriteInPlace disables copy-on-write for an empty file on btrfs. Otherwise allocated blocks could be
-// written only once, and a later write would fail on a full disk.
-func overwriteInPlace(fd int) {
-	if flags, ok := btrfsFlags(fd); ok {
-		_ = unix.IoctlSetPointerInt(fd, unix.FS_IOC_SETFLAGS, int(flags|noCOW)) // the file works without it
+// blockGroups returns the flags of the rows of "btrfs filesystem df", or nil after an error.
+func blockGroups(fd int) (flags []uint64) {
+	var args struct {
+		slots, filled uint64
+		spaces        [64]struct{ flags, _, _ uint64 } // btrfs has 4 types with 9 profiles
+	}
+	args.slots = uint64(len(args.spaces))
+	_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), btrfsSpaceInfo, uintptr(unsafe.Pointer(&args)))
+	if errno != 0 || args.filled >= args.slots {
+		return nil
+	}
+	for _, space := range args.spaces[:args.filled] {
+		flags = append(flags, space.flags)
+	}
+	return flags
+}
+
+// singleCopy reports whether all data is known to have exactly one copy.
+func (f btrfsFile) singleCopy() bool {
+	known := false
+	for _, flags := range f.blockGroups {
+		if flags&blockGroupData == 0 {
+			continue
+		}
+		if flags&^(blockGroupData|blockGroupMetadata|blockGroupRAID0) != 0 {
+			return false
+		}
+		known = true
+	}
+	return known
+}
+
+// wantedFlags returns the inode flags for a file that will be overwritten. With copy-on-write,
+// allocated blocks can be written only once, and a later write fails on a full disk. Without it,
+// the file has no checksums, so btrfs cannot tell a stale copy from a current one: after a disk was
+// absent, reads can return old data, even after a scrub. So a flag inherited from the directory is
+// cleared too.
+func (f btrfsFile) wantedFlags() uint32 {
+	if f.singleCopy() {
+		return f.flags | noCOW
+	}
+	return f.flags &^ noCOW
+}
+
+func (f btrfsFile) overwriting() overwriting {
+	switch {
+	case f.flags == f.wantedFlags():
+		return likeNewFile
+	case f.singleCopy():
+		return needsSpace
+	}
+	return unsafeInPlace
+}
+
+// chooseCopyOnWrite gives an empty file on btrfs its wantedFlags. The file also works without them.
+func chooseCopyOnWrite(fd int) {
+	if f, ok := statBtrfs(fd); ok && f.flags != f.wantedFlags() {
+		_ = unix.IoctlSetPointerInt(fd, unix.FS_IOC_SETFLAGS, int(f.wantedFlags()))
 	}
 }
 
-func (o *osFile) copiesOnWrite() (copies bool) {
+func (o *osFile) overwriting() (how overwriting) {
 	_ = o.raw.Control(func(fd uintptr) { // a closed file is not written again
-		flags, ok := btrfsFlags(int(fd))
-		copies = ok && flags&noCOW == 0
+		if f, ok := statBtrfs(int(fd)); ok {
+			how = f.overwriting()
+		}
 	})
-	return copies
+	return how
 }

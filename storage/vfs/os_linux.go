@@ -86,7 +86,7 @@ func (o *osFile) DataSync() error {
 
 func (o *osFile) Allocate(off, n int64) error {
 	err := o.retry(func(fd int) error {
-		overwriteInPlace(fd)
+		chooseCopyOnWrite(fd)
 		return unix.Fallocate(fd, 0, off, n)
 	})
 	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
