@@ -33,6 +33,9 @@ func NewSnapshots(store *snapshot.Store, group *log.Group) *Snapshots {
 	return &Snapshots{store: store, group: group}
 }
 
+// Store returns the underlying store.
+func (s *Snapshots) Store() *snapshot.Store { return s.store }
+
 // Prefer sets whether a follower that lags behind both snapshots gets a snapshot even if the log
 // still has its entries. A follower with a full disk may have space only for the snapshot.
 func (s *Snapshots) Prefer(on bool) { s.preferred.Store(on) }

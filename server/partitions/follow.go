@@ -223,7 +223,7 @@ func (pt *Partition) empty() error {
 			return err
 		}
 	}
-	return nil
+	return pt.store.DeleteLost()
 }
 
 // StoredTerm returns the highest term that the replica has seen.

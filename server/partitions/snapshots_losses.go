@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 // drainWithin limits the wait for the log entries in flight, which a partition without a quorum never applies.
@@ -52,9 +54,15 @@ func (s *Snapshotter) lossSnapshotBlocked() bool {
 	return space.free <= needed || s.set.anyExporting()
 }
 
-// LogNeedsLostPacks reports whether a restart could fail until the node has taken a snapshot. Slot
-// migrations pause for that snapshot.
+// LogNeedsLostPacks reports whether a restart could fail for lack of packs until the node has taken
+// a snapshot.
 func (s *Set) LogNeedsLostPacks() bool { return !s.Follows() && s.Packer.LogNeedsLostPacks() }
+
+// RestartNeedsSnapshot reports whether a restart could fail until the node has taken a snapshot.
+// Slot migrations pause for that snapshot.
+func (s *Set) RestartNeedsSnapshot() bool {
+	return s.LogNeedsLostPacks() || s.Snapshotter.files.unreplaced.Load()
+}
 
 // UnsafeToStop reports whether the snapshot that a restart needs cannot be taken now.
 func (s *Snapshotter) UnsafeToStop() bool {
@@ -62,8 +70,15 @@ func (s *Snapshotter) UnsafeToStop() bool {
 }
 
 // BeforeStop takes a snapshot if the log could not be replayed without packs that are lost, including
-// those whose files were deleted just now.
+// those whose files were deleted just now. It also replaces a newest snapshot that is damaged.
 func (s *Snapshotter) BeforeStop(ctx context.Context) {
 	s.disk.Packs.CheckFiles()
-	s.logFailure(ctx, s.takeForLosses(ctx, func() bool { return s.await(ctx) == nil }))
+	begin := func() bool { return s.await(ctx) == nil }
+	s.checkFiles(ctx, (*snapshot.Store).CheckFiles)
+	s.logFailure(ctx, s.takeForLosses(ctx, begin))
+	s.checkFiles(ctx, (*snapshot.Store).RecheckNewest)
+	s.logFailure(ctx, s.replaceLost(begin))
+	if s.anyNeedsReplacement() {
+		s.logger.Error("stopping with missing or damaged snapshots; the next start may fail", "code", "snapshot-lost")
+	}
 }

@@ -38,7 +38,8 @@ type Snapshotter struct {
 
 	begun time.Time // when the running snapshot began
 
-	idle idleState
+	idle  idleState
+	files fileWatch
 
 	// asked holds one snapshot request from a client: the function to call when the snapshot ends. Sending never blocks, because only
 	// the caller for which begin returned true may send.
@@ -88,10 +89,11 @@ func (s *Snapshotter) Run(ctx context.Context) {
 		// if the disk is full.
 		s.logFailure(ctx, s.collect())
 		s.disk.SaveLostPacks()
+		s.checkFilesIfDue(ctx)
 		if time.Since(failed) < snapshotAgain {
 			continue
 		}
-		err := errors.Join(s.takeForLosses(ctx, s.begin), s.TakeDue(ctx))
+		err := errors.Join(s.takeForLosses(ctx, s.begin), s.replaceLost(s.begin), s.TakeDue(ctx))
 		if err == nil {
 			err = s.reclaimIfIdle()
 		}

@@ -1,5 +1,6 @@
 // Package snapshot stores the snapshots of one Raft group as files in <dir>/snapshots/<group>/.
 // A file is written once, and verified before List returns it. The two newest are retained.
+// CheckFiles and RecheckNewest find those that are deleted or damaged afterwards.
 // The package treats a snapshot as a sequence of opaque sections.
 //
 // # Invariants

@@ -18,7 +18,7 @@ const dirName = "snapshots"
 // Open opens a group's snapshots in the data directory dir, which must exist, and removes unfinished files.
 func Open(fsys vfs.FS, dir string, group uint32) (*Store, error) {
 	s := newStore(fsys, dir, group)
-	if err := s.prepare(dir); err != nil {
+	if err := s.prepare(); err != nil {
 		return nil, fmt.Errorf("open snapshots of group %d: %w", group, err)
 	}
 	return s, nil
@@ -70,16 +70,22 @@ func newStore(fsys vfs.FS, dir string, group uint32) *Store {
 	return s
 }
 
-// prepare creates the directories and syncs them, even if they exist. A killed process may have created them, or renamed a snapshot,
-// without syncing. Those directory entries are only in the page cache, and a power failure would lose them.
-func (s *Store) prepare(dir string) error {
+// makeDirs durably creates the store's directory and its parent.
+func (s *Store) makeDirs() error {
 	if err := s.fs.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
-	if err := s.fs.SyncDir(dir); err != nil {
+	parent := filepath.Dir(s.dir)
+	if err := s.fs.SyncDir(filepath.Dir(parent)); err != nil {
 		return err
 	}
-	if err := s.fs.SyncDir(filepath.Join(dir, dirName)); err != nil {
+	return s.fs.SyncDir(parent)
+}
+
+// prepare creates the directories and syncs them, even if they exist. A killed process may have created them, or renamed a snapshot,
+// without syncing. Those directory entries are only in the page cache, and a power failure would lose them.
+func (s *Store) prepare() error {
+	if err := s.makeDirs(); err != nil {
 		return err
 	}
 	if err := s.removeTemps(); err != nil {

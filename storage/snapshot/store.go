@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -42,6 +43,8 @@ type fileState struct {
 	info Info
 	good bool
 	err  error // why the file is unusable; corruption is permanent, and other errors are retried
+	// lost is set if the file was usable, and CheckFiles or RecheckNewest has found that it no longer is.
+	lost bool
 	// verifying is set while a goroutine verifies the file. Others wait for its result.
 	verifying bool
 	// readers counts the open Readers of the file.
@@ -59,7 +62,7 @@ func (s *Store) Create(meta Meta) (*Writer, error) {
 	meta.Configuration = slices.Clone(meta.Configuration)
 	n := s.reserveName(meta.Index, meta.Term)
 	w := &Writer{store: s, name: n, meta: meta, temp: s.path(n, tempSuffix)}
-	f, err := s.fs.OpenFile(w.temp, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := s.createFile(w.temp)
 	if err != nil {
 		s.release(n)
 		return nil, fmt.Errorf("create snapshot of group %d: %w", s.group, err)
@@ -70,6 +73,19 @@ func (s *Store) Create(meta Meta) (*Writer, error) {
 		w.out.Hurry = func(written int64) bool { return uint64(written) < minLead*(s.logged()-before) }
 	}
 	return w, nil
+}
+
+// createFile creates a file, and the store's directory if that was deleted from outside the process.
+func (s *Store) createFile(path string) (vfs.File, error) {
+	const flag = os.O_RDWR | os.O_CREATE | os.O_TRUNC
+	f, err := s.fs.OpenFile(path, flag, 0o600)
+	if !errors.Is(err, os.ErrNotExist) || !s.NeedsReplacement() {
+		return f, err
+	}
+	if err := s.makeDirs(); err != nil {
+		return nil, err
+	}
+	return s.fs.OpenFile(path, flag, 0o600)
 }
 
 // KeepUpWith makes Writers speed up when the log grows fast (invariant 7). logged returns the number of bytes written to the log so
@@ -141,6 +157,9 @@ func (s *Store) publish(w *Writer) error {
 func (s *Store) removeLocked(n name) vfs.File {
 	path := s.path(n, fileSuffix)
 	f, err := s.fs.OpenFile(path, os.O_RDWR, 0)
+	if errors.Is(err, os.ErrNotExist) {
+		delete(s.files, n)
+	}
 	if err != nil {
 		return nil
 	}
@@ -164,7 +183,10 @@ func (s *Store) Delete(id string) error {
 		return fmt.Errorf("delete snapshot %q: %w", id, ErrNotFound)
 	}
 	delete(s.files, n)
-	if err := s.fs.Remove(s.path(n, fileSuffix)); err != nil {
+	switch err := s.fs.Remove(s.path(n, fileSuffix)); {
+	case errors.Is(err, os.ErrNotExist): // it was deleted from outside the process
+		return nil
+	case err != nil:
 		return err
 	}
 	return s.fs.SyncDir(s.dir)

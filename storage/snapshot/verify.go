@@ -159,6 +159,7 @@ func (s *Store) recordResultLocked(k *fileState, n name, r *Reader, err error) {
 		err = &CorruptionError{Path: s.path(n, fileSuffix), Reason: "index or term does not match the file name"}
 	}
 	k.good, k.err = err == nil, err
+	k.lost = k.lost && !k.good
 }
 
 func isFinal(err error) bool {
@@ -209,7 +210,7 @@ func (s *Store) removeOld() (files []vfs.File) {
 // readHeaderLocked fills in a file's info from its header, once. It fails if the file is known to be unusable.
 func (s *Store) readHeaderLocked(n name) error {
 	k := s.files[n]
-	if isFinal(k.err) {
+	if isFinal(k.err) || k.lost {
 		return k.err
 	}
 	if k.info.ID != "" {

@@ -103,6 +103,7 @@ func (c *Collector) OwnOverview() overview.Node {
 		Backups: f.Backups.BackupStatus, Archive: f.Archive.ArchiveStatus, ColdEntries: f.Packs.ColdEntries, Clocks: f.Clocks,
 	}
 	o.UnsafeToStop = c.o.Partitions.Snapshotter.UnsafeToStop()
+	o.SnapshotsLost, o.SnapshotsUnreplaced = c.o.Partitions.Snapshotter.LostSnapshots()
 	_, o.Level = c.o.Partitions.Levels()
 	if f.Running >= overview.LongCommand {
 		o.Running = f.Running.Seconds()

@@ -2,6 +2,7 @@ package overview
 
 import (
 	"slices"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -21,7 +22,7 @@ const (
 	warning   trait = 0
 	bad       trait = 1 << iota // it always affects clients or data; see Finding.Bad
 	fault                       // it blocks or slows running nodes; see Report.Faults
-	tolerated                   // it can be permanent, so the report still counts as healthy
+	tolerated                   // it can be permanent or is already repaired, so the report still counts as healthy
 )
 
 // checks lists all health checks in display order. Problems that can cause an outage rank above late groups.
@@ -58,6 +59,10 @@ var checks = []check{
 	{"unsafe-to-stop", bad, eachNode(func(_ *Report, n *Node) Finding {
 		return when(n.UnsafeToStop, "may not start again if it stops now: its log can need lost pack files until it has taken a snapshot",
 			"Keep it running until this warning ends. The snapshot needs free disk space, and a pause in any split or merge, which is automatic.")
+	})},
+	{"snapshots-lost", bad, eachNode(func(_ *Report, n *Node) Finding {
+		return when(n.SnapshotsUnreplaced, "has missing or damaged snapshot files, and may not start again if it stops now",
+			"Keep it running until it has replaced them, which needs free disk space.")
 	})},
 	{"old-entries-damaged", bad, (*Report).checkColdEntries},
 	{"retention-zero", bad, (*Report).checkZeroLimits},
@@ -122,6 +127,12 @@ var checks = []check{
 			"A retry can arrive after a later change or deletion of its key, and undo it. Use XQ.ALTER to set ORDERBY "+field+" on the group.")
 	})},
 	{"unique-trimmed", warning, (*Report).checkTrimmedUnique},
+	{"snapshots-replaced", tolerated, eachNode(func(r *Report, n *Node) Finding {
+		age := r.At.Sub(n.SnapshotsLost)
+		return when(!n.SnapshotsUnreplaced && !n.SnapshotsLost.IsZero() && age < time.Hour,
+			"found missing or damaged snapshot files "+display.Age(max(age, 0))+" ago, and has replaced them",
+			"No data was lost. Check its disk, and whether another program changes its data directory.")
+	})},
 	{"archive-gap", warning, (*Report).checkArchiveGap},
 	{"backup-late", warning, (*Report).checkBackups},
 	{"backup-left", warning, eachNode(func(_ *Report, n *Node) Finding {

@@ -18,6 +18,18 @@ func TestFutureIDsAreNamedButHealthy(t *testing.T) {
 	}
 }
 
+func TestReplacedSnapshotsAreReportedForAnHour(t *testing.T) {
+	for age, want := range map[time.Duration]bool{time.Minute: true, time.Hour: false} {
+		r := newShop(func(r *overview.Report) { r.Nodes[1].SnapshotsLost = r.At.Add(-age) })
+		if text := findingsText(r); strings.Contains(text, "has replaced them") != want {
+			t.Errorf("after %v: %q, want a report: %v", age, text, want)
+		}
+		if !strings.HasPrefix(r.Sentence, "Healthy") {
+			t.Errorf("after %v: %s", age, r.Sentence)
+		}
+	}
+}
+
 func TestNewestBackupDoesNotDependOnSystemClocks(t *testing.T) {
 	r := shop()
 	set := func(n *overview.Node, file string, ahead, age time.Duration) {

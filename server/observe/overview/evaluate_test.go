@@ -102,6 +102,7 @@ func TestFindings(t *testing.T) {
 	type shop = *overview.Report
 	none := func(shop) {}
 	tested := map[overview.Kind]bool{"future-ids": true, "link-slow": true} // see TestFutureIDsAreNamedButHealthy, TestSlowLinksAndProbationAreHealthy
+	tested["snapshots-replaced"] = true                                     // see TestReplacedSnapshotsAreReportedForAnHour
 	for _, row := range []struct {
 		kind   overview.Kind
 		says   string
@@ -161,6 +162,7 @@ func TestFindings(t *testing.T) {
 		{"disk-low", "writes will be rejected in 9 hours.", func(r shop) { r.Nodes[1].DiskLow = true; fills(r, 1) }, func(r shop) { fills(r, 1) }},
 		{"disk-fills", "Node b:1 will run out of disk space in 9 hours at the current rate. Free space: 52 GB.", func(r shop) { fills(r, 1) }, func(r shop) { fills(r, 1); refuse(r, overview.Facts{DiskFull: true}, 1) }},
 		{"unsafe-to-stop", "Node b:1 may not start again if it stops now", func(r shop) { r.Nodes[1].UnsafeToStop = true }, none},
+		{"snapshots-lost", "Node b:1 has missing or damaged snapshot files", func(r shop) { r.Nodes[1].SnapshotsUnreplaced = true }, none},
 		{"old-entries-damaged", "Node b:1 cannot read 9 entries in corrupt or missing pack files", func(r shop) {
 			r.Nodes[1].ColdEntries = stats.ColdEntries{Damaged: 1, LostEntries: 9, Lost: []stats.LostRange{{Stream: "s", First: "1-1", Last: "5-1", Entries: 5}}}
 		}, none},

@@ -76,6 +76,10 @@ type Node struct {
 	ColdEntries  stats.ColdEntries   `json:"old_entries,omitzero"`
 	// UnsafeToStop is true while the log may need lost packs, and no snapshot can be taken.
 	UnsafeToStop bool `json:"unsafe_to_stop,omitempty"`
+	// SnapshotsLost is when the node last found a snapshot file deleted or damaged while it was running.
+	SnapshotsLost time.Time `json:"snapshots_lost_at,omitzero"`
+	// SnapshotsUnreplaced is true until the node has replaced those files.
+	SnapshotsUnreplaced bool `json:"snapshots_unreplaced,omitempty"`
 	// DiskFull is when the disk will be full at the growth rate of the last hours. It is zero if that is unknown or far off.
 	DiskFull time.Time `json:"disk_full_at,omitzero"`
 	// Running is how long a command or script has been blocking a partition, from LongCommand on.

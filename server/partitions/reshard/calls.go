@@ -81,7 +81,7 @@ func (r *Resharder) handlePrepare(ctx context.Context, _ mesh.Identity, q batchR
 		return a, err
 	}
 	a.Together = r.CrossSlotUse.ScriptRuns()
-	a.NeedsSnapshot = r.Replicas.LogNeedsLostPacks()
+	a.NeedsSnapshot = r.Replicas.RestartNeedsSnapshot()
 	if source, target := r.replica(m.From), r.replica(m.To); source != nil && target != nil {
 		a.HasBoth, a.Applied = true, [2]uint64{source.Applied(), target.Applied()}
 		if target.Leads() {

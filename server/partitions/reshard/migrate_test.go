@@ -115,7 +115,7 @@ func (w *world) UpNodes() []uint64 {
 	}
 	return []uint64{1, 2}
 }
-func (w *world) LogNeedsLostPacks() bool                                              { return w.damaged.Load() }
+func (w *world) RestartNeedsSnapshot() bool                                           { return w.damaged.Load() }
 func (*world) Follows() bool                                                          { return false }
 func (*world) AwaitVersion(context.Context, replication.PartitionID, uint64) error    { return nil }
 func (*world) PauseBroadcasts(context.Context, replication.PartitionID, uint64) error { return nil }

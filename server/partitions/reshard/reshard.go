@@ -44,8 +44,8 @@ type Replicas interface {
 	Replica(id replication.PartitionID) Replica
 	// Follows reports whether the node belongs to a standby.
 	Follows() bool
-	// LogNeedsLostPacks reports whether the node must take a snapshot before it can restart.
-	LogNeedsLostPacks() bool
+	// RestartNeedsSnapshot reports whether the node must take a snapshot before it can restart.
+	RestartNeedsSnapshot() bool
 }
 
 // Router routes the requests of this node's clients. routing.ClusterRouter implements it, and documents the methods.

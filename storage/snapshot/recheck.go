@@ -1,0 +1,115 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"syscall"
+
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// A file that was verified can still be deleted or damaged from outside the process. It is then
+// lost: Damaged reports it in place of List, until newer snapshots displace it.
+
+// CheckFiles looks for usable snapshots whose files have disappeared or changed in size, and
+// returns the error of each. It reads no other file.
+func (s *Store) CheckFiles(ctx context.Context) (lost []error) {
+	for _, one := range s.usable() {
+		stat, err := s.fs.Stat(s.path(one.name, fileSuffix))
+		changed := err == nil && stat.Size() != one.bytes
+		if changed || errors.Is(err, fs.ErrNotExist) {
+			lost = append(lost, s.recheck(ctx, one)...)
+		}
+	}
+	return lost
+}
+
+// RecheckNewest verifies the newest usable snapshot again. If that is damaged, it continues with
+// the next. It returns the error of each damaged one.
+func (s *Store) RecheckNewest(ctx context.Context) (lost []error) {
+	for _, one := range s.usable() {
+		errs := s.recheck(ctx, one)
+		if errs == nil {
+			break
+		}
+		lost = append(lost, errs...)
+	}
+	return lost
+}
+
+// NeedsReplacement reports whether a lost snapshot has not yet been displaced by newer ones.
+func (s *Store) NeedsReplacement() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	newer := 0
+	for _, n := range s.newestFirstLocked() {
+		switch k := s.files[n]; {
+		case k.good:
+			newer++
+		case k.lost:
+			return newer < Retained
+		}
+	}
+	return false
+}
+
+// DeleteLost deletes what is left of the lost snapshots. It is for a group that restarts from an
+// earlier index, whose new snapshots would not displace them.
+func (s *Store) DeleteLost() (err error) {
+	var lost []name
+	s.mu.Lock()
+	for n, k := range s.files {
+		if k.lost {
+			lost = append(lost, n)
+		}
+	}
+	s.mu.Unlock()
+	for _, n := range lost {
+		err = errors.Join(err, s.Delete(n.String()))
+	}
+	return err
+}
+
+type usableFile struct {
+	name  name
+	bytes int64
+}
+
+// usable returns the files that were verified, newest first.
+func (s *Store) usable() (files []usableFile) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, n := range s.newestFirstLocked() {
+		if k := s.files[n]; k.good {
+			files = append(files, usableFile{n, k.info.Bytes})
+		}
+	}
+	return files
+}
+
+// recheck reads a file, which stays usable meanwhile. If the file is lost, it returns one error.
+func (s *Store) recheck(ctx context.Context, one usableFile) []error {
+	r, err := s.open(one.name)
+	if err == nil {
+		err = r.scan.verify(ctx)
+		_ = r.Close() // it was only read
+	}
+	if !showsLoss(err) {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	k := s.files[one.name]
+	if k == nil || !k.good { // the store has removed it, or a concurrent call has reported it
+		return nil
+	}
+	k.good, k.lost, k.err = false, true, err
+	return []error{err}
+}
+
+// showsLoss reports whether the error of a read means that the next start could not use the file.
+func showsLoss(err error) bool {
+	unreadable := errors.As(err, new(syscall.Errno)) && !vfs.IsTransient(err)
+	return unreadable || isFinal(err) || errors.Is(err, fs.ErrNotExist)
+}
