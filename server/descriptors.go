@@ -6,9 +6,9 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 )
 
-// File descriptors that are reserved, so that clients cannot use them all: for the node's log, snapshots, listeners, event loops and
-// rejected clients; for the files of each partition; and for the connections to other nodes. Without this reserve, a node could accept
-// clients but be unable to write.
+// File descriptors that are reserved, so that clients cannot use them all: for the node's log, snapshots, listeners, event loops,
+// rejected clients and up to 8 reads of pack files; for the files of each partition; and for the connections to other nodes. Without
+// this reserve, a node could accept clients but be unable to write.
 const (
 	ownDescriptors       = 40
 	partitionDescriptors = 4

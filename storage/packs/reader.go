@@ -18,6 +18,7 @@ type reader struct {
 	number uint64
 	size   int64
 	buf    []byte
+	keep   bool // the file should stay open after a successful read
 }
 
 func (r *reader) damage(offset int64, reason string) error {

@@ -119,30 +119,60 @@ func (r *Record) read(fn func(*reader, *location) error) error {
 	return err
 }
 
+// readKeeping is like read, but keeps the file open for later reads.
+func (r *Record) readKeeping(read func(*reader, *location) error) error {
+	if r.readKept(func(f vfs.File) io.ReaderAt { return f }, read) == nil {
+		return nil
+	}
+	return r.read(func(from *reader, at *location) error {
+		from.keep = true
+		return read(from, at)
+	})
+}
+
+// readKept is like read, but fails unless the file is kept open.
+func (r *Record) readKept(through func(vfs.File) io.ReaderAt, read func(*reader, *location) error) error {
+	at := r.at.Load()
+	if at == nil {
+		return ErrMissing
+	}
+	open := at.file.kept.Load()
+	if open == nil {
+		return os.ErrClosed
+	}
+	return at.file.readFrom(through(*open), func(from *reader) error { return read(from, at) })
+}
+
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // maxPooled is the size of the largest buffer that is reused.
 const maxPooled = 1 << 20
 
-// read calls fn with a reader of the file.
-func (f *file) read(fn func(*reader) error) (err error) {
+// read calls fn with a reader of the file. fn must not read any other (see openFiles).
+func (f *file) read(fn func(*reader) error) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	if f.erased {
 		return ErrErased
 	}
-	from := f.removed
-	if from == nil {
-		from, err = f.fs.OpenFile(f.path, os.O_RDONLY, 0)
-		if errors.Is(err, syscall.EIO) {
-			return &DamageError{f.path, 0, err.Error()}
-		}
-		if err != nil {
-			return fmt.Errorf("read packs: %w", err)
-		}
-		defer func() { err = errors.Join(err, from.Close()) }()
+	if f.removed != nil {
+		return f.readFrom(f.removed, fn)
 	}
-	return f.readFrom(from, fn)
+	d := f.open.acquire(f)
+	defer f.open.release(d)
+	if errors.Is(d.err, syscall.EIO) {
+		return &DamageError{f.path, 0, d.err.Error()}
+	}
+	if d.err != nil {
+		return fmt.Errorf("read packs: %w", d.err)
+	}
+	return f.readFrom(d.file, func(r *reader) error {
+		err := fn(r)
+		if err == nil && r.keep {
+			f.open.keep(d)
+		}
+		return err
+	})
 }
 
 func (f *file) readFrom(from io.ReaderAt, fn func(*reader) error) error {

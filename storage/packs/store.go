@@ -55,7 +55,8 @@ func OpenReadOnly(fs vfs.FS, dir string) (*Store, error) { return open(fs, dir, 
 
 func open(fs vfs.FS, dir string, readOnly bool) (*Store, error) {
 	s := &Store{
-		fs: fs, dir: filepath.Join(dir, DirName), readOnly: readOnly, open: openFiles{files: map[*file]struct{}{}},
+		fs: fs, dir: filepath.Join(dir, DirName), readOnly: readOnly,
+		open:    openFiles{shared: map[*file]*descriptor{}, kept: map[*file]*descriptor{}},
 		records: map[Key]*Record{}, files: map[uint64]*file{}, removals: map[uint64]removal{}, copying: syncx.NewMutex(),
 	}
 	names, err := fs.ReadDir(s.dir)
@@ -248,6 +249,7 @@ func (s *Store) Verify(number uint64, found func(err error, lost *Record)) {
 	if f == nil {
 		return
 	}
+	var reports []func() // found may read packs, so it runs after the descriptor is released
 	err := f.read(func(r *reader) error {
 		r.from = vfs.Once(r.from.(vfs.File))
 		r.verify(true, func(err error, of *row) {
@@ -258,10 +260,13 @@ func (s *Store) Verify(number uint64, found func(err error, lost *Record)) {
 					lost = nil
 				}
 			}
-			found(err, lost)
+			reports = append(reports, func() { found(err, lost) })
 		})
 		return nil
 	})
+	for _, report := range reports {
+		report()
+	}
 	if err != nil {
 		found(err, nil)
 	}
