@@ -124,3 +124,13 @@ func TestGRPCRefusesCallsBeforeItReadsThem(t *testing.T) {
 		}
 	}
 }
+
+func TestGRPCHealthHasTheWarnings(t *testing.T) {
+	conn, err := grpc.NewClient(serve(t, &fake{serves: true, replies: findings}), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	must.OK(t, err)
+	defer conn.Close()
+	health := must.Get(api.NewNodesClient(conn).Health(t.Context(), new(api.HealthRequest)))(t)
+	if got, want := strings.Join(health.GetWarnings(), "\n"), "Node b is down. Start it."; got != want {
+		t.Errorf("warnings %q, want %q", got, want)
+	}
+}

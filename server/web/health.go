@@ -1,15 +1,11 @@
 package web
 
 import (
-	"context"
-	"net"
 	"net/http"
-	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
-	"github.com/millrace-io/millrace/server/web/loopback"
-	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/server/web/api"
 )
 
 // serveHealthz serves /healthz. Supervisors restart a node that fails this check, and a restart helps only if the node hangs.
@@ -39,7 +35,7 @@ func serveReadyz(w http.ResponseWriter, r *http.Request, node host) {
 		return
 	}
 	_ = http.NewResponseController(w).Flush() // send the status without waiting for the findings; fails if the client has disconnected
-	lines := findings(node, r)
+	lines := api.Warnings(node, r)
 	if lines == nil && !writes.Refused() {
 		lines = ownDiskFault(node)
 	}
@@ -57,32 +53,4 @@ func ownDiskFault(node host) []string {
 		}
 	}
 	return nil
-}
-
-// findingsTimeout limits the time to collect the warnings for /readyz. Health checkers have short timeouts.
-const findingsTimeout = time.Second
-
-// findings returns the overview's warnings, or nil if the client may not see them. As in the console, a client without a login must be
-// on this machine.
-func findings(node host, r *http.Request) []string {
-	v, err := loopback.FromRequest(node, r, loopback.BasicLogin(r))
-	if from, _, _ := net.SplitHostPort(r.RemoteAddr); err != nil || v.Login == nil && !net.ParseIP(from).IsLoopback() {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(r.Context(), findingsTimeout)
-	defer cancel()
-	c, err := loopback.OpenUnprobed(ctx, node, v, "")
-	if err != nil {
-		return nil
-	}
-	defer c.Close()
-	if !c.May([]byte("MILLRACE"), []byte("OVERVIEW")) {
-		return nil
-	}
-	c.Redis.SetTimeout(findingsTimeout)
-	report := &overview.Report{}
-	if xq.On(ctx, c.Redis).Report(report, "OVERVIEW") != nil {
-		return nil
-	}
-	return report.Lines()
 }

@@ -155,6 +155,8 @@ func TestAnswers(t *testing.T) {
 		{name: "it is ready", node: fake{serves: true}, path: "/readyz", host: "any.example", status: 200, has: "ready\n"},
 		{name: "ready, with warnings", node: fake{serves: true, replies: findings}, path: "/readyz", status: 200, has: "ready\nNode b is down. Start it.\n"},
 		{name: "not ready, with warnings", node: fake{serves: true, replies: findings, writes: full}, path: "/readyz", status: 503, has: "Clients cannot write here: no disk. Free it.\nNode b is down. Start it.\n"},
+		{name: "the API has the warnings", node: fake{serves: true, replies: findings}, path: "/v1/health", status: 200, has: `"warnings": ["Node b is down. Start it."]`},
+		{name: "the API has them for a login", node: fake{serves: true, replies: "+OK\r\n" + findings}, path: "/v1/health", host: "db", login: ":x", status: 200, has: "Node b is down"},
 		{name: "no figures while it starts", path: "/metrics", status: 503, has: "starting"},
 		{name: "figures", node: fake{serves: true, replies: ok}, path: "/metrics", status: 200, has: "\nredis_up 1\n"},
 		{name: "a foreign name", node: fake{serves: true, replies: ok}, path: "/metrics", host: "evil.example", status: 421, has: "http-hosts"},
@@ -186,6 +188,20 @@ func TestFindingsAreForThoseWhoMaySeeThem(t *testing.T) {
 	foreign := &fake{serves: true, replies: findings}
 	if status, body := get(t, serve(t, foreign), "/readyz", "evil.example", ""); status != 200 || body != "ready\n" {
 		t.Errorf("a foreign name: %d %q", status, body)
+	}
+}
+
+func TestAPIHealthWithholdsWarningsLikeReadyz(t *testing.T) {
+	for _, row := range []struct{ name, replies, host, login string }{
+		{name: "no login", replies: "-NOAUTH no\r\n"},
+		{name: "no permission", replies: "-NOPERM no\r\n"},
+		{name: "a wrong password", replies: "-WRONGPASS no\r\n" + findings, login: "u:x"},
+		{name: "a foreign name", replies: findings, host: "evil.example"},
+	} {
+		status, body := get(t, serve(t, &fake{serves: true, replies: row.replies}), "/v1/health", row.host, row.login)
+		if status != 200 || !strings.Contains(body, `"ready": true`) || strings.Contains(body, "Node b") {
+			t.Errorf("%s: %d %q, want ready without warnings", row.name, status, body)
+		}
 	}
 }
 

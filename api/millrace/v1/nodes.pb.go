@@ -230,7 +230,10 @@ type HealthResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Ready bool                   `protobuf:"varint,1,opt,name=ready,proto3" json:"ready,omitempty"`
 	// Why the node rejects writes.
-	Reasons       []string `protobuf:"bytes,2,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	Reasons []string `protobuf:"bytes,2,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// The warnings and notes of millrace health, most severe first, such as lost entries. They do not affect ready.
+	// Empty unless the caller may run MILLRACE OVERVIEW, and either sends a password or is on the node's machine.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -279,6 +282,13 @@ func (x *HealthResponse) GetReasons() []string {
 	return nil
 }
 
+func (x *HealthResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 var File_millrace_v1_nodes_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_nodes_proto_rawDesc = "" +
@@ -294,10 +304,11 @@ const file_millrace_v1_nodes_proto_rawDesc = "" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x18\n" +
 	"\aversion\x18\x05 \x01(\tR\aversion\x12\x14\n" +
 	"\x05leads\x18\x06 \x01(\x05R\x05leads\"\x0f\n" +
-	"\rHealthRequest\"@\n" +
+	"\rHealthRequest\"\\\n" +
 	"\x0eHealthResponse\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\bR\x05ready\x12\x18\n" +
-	"\areasons\x18\x02 \x03(\tR\areasons2\x91\x01\n" +
+	"\areasons\x18\x02 \x03(\tR\areasons\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings2\x91\x01\n" +
 	"\x05Nodes\x12E\n" +
 	"\x04List\x12\x1d.millrace.v1.ListNodesRequest\x1a\x1e.millrace.v1.ListNodesResponse\x12A\n" +
 	"\x06Health\x12\x1a.millrace.v1.HealthRequest\x1a\x1b.millrace.v1.HealthResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"

@@ -28,21 +28,27 @@ func clientOf(ctx context.Context) loopback.Client {
 	return v
 }
 
-// admitGRPC authenticates and rate-limits a native gRPC call, and returns the call's context.
-func (a *API) admitGRPC(ctx context.Context) (_ context.Context, err error) {
+// grpcClient returns the client of a native gRPC call, with its basic auth credentials, if any.
+func grpcClient(ctx context.Context) loopback.Client {
 	v := loopback.Client{From: &net.TCPAddr{}, To: &net.TCPAddr{}}
 	if p, ok := peer.FromContext(ctx); ok {
 		v.From, v.To = p.Addr, p.LocalAddr
 	}
-	login := metadata.ValueFromIncomingContext(ctx, "authorization")
-	if tokens := bearerTokens(a.node, login); len(tokens) > 0 {
+	if login := metadata.ValueFromIncomingContext(ctx, "authorization"); len(login) > 0 {
+		v.Login = loopback.BasicLogin(&http.Request{Header: http.Header{"Authorization": login}})
+	}
+	return v
+}
+
+// admitGRPC authenticates and rate-limits a native gRPC call, and returns the call's context.
+func (a *API) admitGRPC(ctx context.Context) (_ context.Context, err error) {
+	v := grpcClient(ctx)
+	if tokens := bearerTokens(a.node, metadata.ValueFromIncomingContext(ctx, "authorization")); len(tokens) > 0 {
 		method, _ := grpc.Method(ctx)
 		ctx, v.Login, err = a.verifyToken(ctx, tokens, method)
 		if err != nil {
 			return nil, err
 		}
-	} else if len(login) > 0 {
-		v.Login = loopback.BasicLogin(&http.Request{Header: http.Header{"Authorization": login}})
 	}
 	return a.admitCall(ctx, v)
 }

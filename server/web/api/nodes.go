@@ -37,11 +37,16 @@ func (n *nodes) List(ctx context.Context, _ *millracev1.ListNodesRequest) (*mill
 	return response, nil
 }
 
-func (n *nodes) Health(context.Context, *millracev1.HealthRequest) (*millracev1.HealthResponse, error) {
+func (n *nodes) Health(ctx context.Context, _ *millracev1.HealthRequest) (*millracev1.HealthResponse, error) {
 	w := n.node.Writes()
 	response := &millracev1.HealthResponse{Ready: w.Serves()}
 	if w.Refused() {
 		response.Reasons = []string{w.String()}
+	}
+	if w.State != overview.WritesHang {
+		for _, line := range n.warningsOfCall(ctx) {
+			response.Warnings = append(response.Warnings, textOf(line))
+		}
 	}
 	return response, nil
 }

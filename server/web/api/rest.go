@@ -123,7 +123,7 @@ func (a *API) serve(c *plainCall, login func(*http.Request) *loopback.Login) htt
 func (a *API) admitHTTP(r *http.Request, login *loopback.Login, tokens []string, method string) (_ context.Context, err error) {
 	ctx := r.Context()
 	if needsNoLogin(path.Base(method)) {
-		return ctx, nil
+		return context.WithValue(ctx, healthRequestKey{}, r), nil
 	}
 	if len(tokens) > 0 {
 		ctx, login, err = a.verifyHTTPToken(r, tokens, method)
