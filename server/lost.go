@@ -16,7 +16,12 @@ func (no node) LostEntries(verify bool) ([]byte, error) {
 			return nil, errors.New("the node is stopping")
 		}
 	}
-	return json.Marshal(packer.Lost())
+	lost := packer.Lost()
+	if lost.Entries > 0 {
+		report := no.n.collector.Report()
+		lost.Copies = report.CopiesOfLost()
+	}
+	return json.Marshal(lost)
 }
 
 // DropLost implements commands.Operator.

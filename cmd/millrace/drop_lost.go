@@ -21,7 +21,8 @@ func newDropLost() *cobra.Command {
 	cmd := clusterCommand(&cobra.Command{
 		Use:   "drop-lost",
 		Short: "Delete the cold entries that damaged pack files have made unreadable",
-		Long: "Read all pack files of a running node, list the entries that have no intact copy, and delete them after confirmation.\n" +
+		Long: "Read all pack files of a running node, list the entries that no node can read, and delete them after confirmation.\n" +
+			"If the archive or a backup may have them, the command first explains how to get them back.\n" +
 			"No other entry is deleted, and no consumer group moves. Afterwards reads, trimming and backups work again.\n" +
 			"In a cluster, all nodes must be up. See \"Damaged cold entries\" in the manual.",
 		Example: "  millrace drop-lost",
@@ -55,6 +56,9 @@ func dropLost(c *redisconn.Conn, cmd *cobra.Command, yes, known bool) error {
 	entries := display.Count(int(lost.Entries), "entry", "entries")
 	if slices.ContainsFunc(lost.Ranges, func(r stats.LostRange) bool { return r.InLog }) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: a restart of the node would rebuild some or all of these entries from its log")
+	}
+	if lost.Copies != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: deletion may be avoidable, and also removes the entries from any standby. "+lost.Copies)
 	}
 	if i := slices.IndexFunc(lost.Ranges, func(r stats.LostRange) bool { return r.Compacted }); i >= 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: stream %q is compacted, so its consumers can keep outdated or deleted keys: "+

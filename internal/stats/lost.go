@@ -36,6 +36,8 @@ type LostList struct {
 	Ranges  []LostRange `json:"ranges"`
 	Entries uint64      `json:"entries"`
 	Digest  string      `json:"digest"` // identifies the ranges
+	// Copies names the copies of the entries outside the cluster, and how to get the entries back.
+	Copies string `json:"copies,omitempty"`
 }
 
 // NewLostList returns the list of some ranges.

@@ -166,6 +166,19 @@ func TestFindings(t *testing.T) {
 		{"old-entries-damaged", "Node b:1 cannot read 9 entries in corrupt or missing pack files", func(r shop) {
 			r.Nodes[1].ColdEntries = stats.ColdEntries{Damaged: 1, LostEntries: 9, Lost: []stats.LostRange{{Stream: "s", First: "1-1", Last: "5-1", Entries: 5}}}
 		}, none},
+		{"old-entries-damaged", "Writes are rejected in between. Otherwise delete", func(r shop) {
+			r.Nodes[1].ColdEntries.LostEntries = 9
+			r.Nodes[0].Archive = stats.ArchiveStatus{Role: "leads", BackTo: r.At}
+		}, none},
+		{"old-entries-damaged", "Backup b1 may have the entries", func(r shop) {
+			r.Nodes[1].ColdEntries.LostEntries = 9
+			r.Nodes[0].Archive = stats.ArchiveStatus{Role: "leads", BackTo: r.At, Lacks: true}
+			r.Nodes[0].Backups = stats.BackupStatus{Every: 3600, File: "b1", Last: r.At}
+		}, none},
+		{"old-entries-damaged", "fail. This standby restores the entries from the archive", func(r shop) {
+			r.Nodes[1].ColdEntries.LostEntries = 9
+			r.Nodes[1].Archive.Role = "follows"
+		}, none},
 		{"old-entries-damaged", "Node b:1 has corrupt or missing pack files", func(r shop) { r.Nodes[1].ColdEntries.Damaged = 1 }, none},
 		{"old-entries-behind", "Node b:1 is receiving entries faster than", func(r shop) { r.Nodes[1].ColdEntries.Behind = 10 }, func(r shop) { r.Nodes[1].ColdEntries.Behind = 9 }},
 		{"snapshot-failed", "Node b:1 failed to write its last snapshot.", func(r shop) { r.Nodes[1].SaveFailed = true }, none},

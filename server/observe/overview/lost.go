@@ -52,15 +52,47 @@ func (r *Report) coldEntriesFinding(n *Node) Finding {
 
 // lossRemedy returns the next step for a node that has lost entries. command deletes them.
 func (r *Report) lossRemedy(n *Node, command string) string {
+	copies := r.CopiesOfLost()
+	if copies != "" {
+		copies += " "
+	}
 	switch {
 	case n.UnsafeToStop:
 		return "The next step follows once the node has taken a snapshot."
+	case n.Archive.Follows():
+		return standbyRestores
 	case slices.ContainsFunc(n.ColdEntries.Lost, func(l stats.LostRange) bool { return l.InLog }):
-		return "Restart the node soon: its log can still rebuild entries. Delete any that remain lost with " + command + "."
+		return "Restart the node soon: its log can still rebuild entries. " + copies + "Delete any that remain lost with " + command + "."
+	case r.archiveRebuilds() && r.Standalone:
+		return copies + "Only if that fails, delete these entries for good with " + command + "."
 	case !r.Standalone:
-		return "If a node is down, start it: it may have a copy. Otherwise delete these entries on all nodes, for good, with " + command + "."
+		return "If a node is down, start it: it may have a copy. " + copies + "Otherwise delete these entries on all nodes, for good, with " + command + "."
 	}
-	return "Put the files back if you can, or delete these entries for good with " + command + "."
+	return copies + "Put the files back if you can, or delete these entries for good with " + command + "."
+}
+
+const standbyRestores = "This standby restores the entries from the archive automatically."
+
+// archiveRebuilds reports whether a backup and the archived log after it reach the current state.
+// Replaying that log recreates the packs that no backup has uploaded.
+func (r *Report) archiveRebuilds() bool {
+	a := r.Archive()
+	return a.Role != "replaced" && !a.BackTo.IsZero() && !a.Lacks
+}
+
+// CopiesOfLost returns sentences that name the copies of lost entries outside the cluster, and how
+// to get the entries back. It returns "" if no copy is known.
+func (r *Report) CopiesOfLost() string {
+	switch {
+	case r.Archive().Follows():
+		return standbyRestores
+	case r.archiveRebuilds():
+		return "The archive can rebuild the entries, and any standby has a copy: to get them back, run millrace cluster demote " +
+			"and then millrace cluster promote, both on this cluster. Writes are rejected in between."
+	case r.Backups().File != "":
+		return "Backup " + r.Backups().File + " may have the entries: restore it into a new data directory to read them."
+	}
+	return ""
 }
 
 // describeLost returns a sentence for each of the first streams that have lost entries.

@@ -31,6 +31,14 @@ var (
 func (p *Packer) VerifyAll(ctx context.Context) error {
 	s := p.store
 	s.Verify(func(packs.File) bool { return ctx.Err() == nil })
+	for _, d := range s.damaged.list() {
+		if d.pack != nil {
+			continue
+		}
+		for _, r := range s.files.Unreadable(d.file) { // Verify cannot name the packs of a truncated or deleted file
+			s.damaged.add(damage{pack: r})
+		}
+	}
 	waiting, cancel := context.WithTimeout(ctx, salvageWithin)
 	defer cancel()
 	_ = syncx.Until(waiting, pollBusy, func() bool { // a pack that is still being repaired is not lost
