@@ -64,8 +64,13 @@ func (b *Broker) sendAdd(ctx context.Context, topic string, l layout, command []
 	}
 	if q.slots < sharedSlots || (l.sharded() && time.Since(s.stalled) < aloneAfterStall) {
 		q.slots++
+		lone := q.slots == 1
 		s.mu.Unlock()
-		defer b.holdSlot(topic, q)()
+		if lone { // it saves the cost of a timer: if it stalls, the other slot serves the queue
+			defer b.passSlot(topic, q)
+		} else {
+			defer b.holdSlot(topic, q)()
+		}
 		return b.client.Do(ctx, command...).Text()
 	}
 	add := &queuedAdd{ctx: ctx, command: withOwnBytes(command), size: size, done: make(chan struct{})}
