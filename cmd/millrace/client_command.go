@@ -169,8 +169,8 @@ func (c *clientCommand) acceptsYes() *clientCommand {
 // confirm implements admin.Admin.Confirm.
 func (c *clientCommand) confirm(effect string) error { return confirmEffect(c.Command, c.yes, effect) }
 
-// warn implements admin.Admin.Warn.
-func (c *clientCommand) warn(effect string) error {
+// caution implements admin.Admin.Caution.
+func (c *clientCommand) caution(effect string) error {
 	if canAsk(c.Command) && !c.yes {
 		return c.confirm(effect)
 	}
@@ -217,7 +217,7 @@ func (c *clientCommand) prints(result any, run operation, more ...config.FlagGro
 	output := c.addJSON(result)
 	return c.runs(func(args []string) error {
 		return c.connected(func(s *client.Session) error {
-			result, err := run(c.Context(), &admin.Admin{Session: s, Confirm: c.confirm, Warn: c.warn}, args)
+			result, err := run(c.Context(), &admin.Admin{Session: s, Confirm: c.confirm, Caution: c.caution}, args)
 			if err != nil {
 				return err
 			}

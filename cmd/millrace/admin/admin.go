@@ -19,8 +19,8 @@ type Admin struct {
 	*client.Session
 	// Confirm returns an error unless the user accepts an effect, such as "deletes 3 entries".
 	Confirm func(effect string) error
-	// Warn is like Confirm, for an effect that a script need not confirm.
-	Warn func(effect string) error
+	// Caution is like Confirm, for an effect that a script need not confirm.
+	Caution func(effect string) error
 }
 
 // Done is the result of a change.

@@ -134,7 +134,7 @@ func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyFi
 	isTopic := shards != 0 || keyField != ""
 	err := a.checkNewStream(ctx, name, isTopic, keyField, settings)
 	if lost := overview.LostKeys(nil, settings.Set); err == nil && lost != "" {
-		err = a.Warn(lost)
+		err = a.Caution(lost)
 	}
 	if err != nil {
 		return Done{}, err
@@ -192,7 +192,7 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 	case excess != "":
 		err = a.Confirm("deletes " + excess)
 	case lost != "":
-		err = a.Warn(lost)
+		err = a.Caution(lost)
 	}
 	if err != nil {
 		return Done{}, err
