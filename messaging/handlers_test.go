@@ -97,7 +97,7 @@ func TestBatchProducerReportsEachOutcome(t *testing.T) {
 			}
 			return nil
 		}}
-		b := messaging.BatchProducer{Producer: &messaging.Producer{Broker: broker}, MaxCount: 3}
+		b := messaging.BatchProducer{Producer: &messaging.Producer{Broker: broker}, MaxCount: 4}
 		var mu sync.Mutex
 		outcomes := map[string]error{}
 		send := func(id, topic string) {
@@ -128,6 +128,7 @@ func TestBatchProducerReportsEachOutcome(t *testing.T) {
 		send("before", "orders")
 		send("y", "forbidden")
 		send("after", "orders")
+		synctest.Wait() // the batch is not full, so it waits for Flush
 		if err := b.Flush(t.Context()); err == nil {
 			t.Error("no error")
 		}
