@@ -20,7 +20,7 @@ import (
 
 func TestFormatOfAJob(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	want := func(id, fields string) {
 		t.Helper()
 		if got := s.do("XRANGE jobs " + id + " " + id); got != "[["+id+" ["+fields+"]]]" {
@@ -67,7 +67,7 @@ func TestAddRejectsWhatTheServerWouldIgnore(t *testing.T) {
 	} {
 		t.Run(row.want, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t, row.setup...)
+			s := newFixture(t, row.setup...)
 			s.Prioritized = row.prioritized
 			_, err := echo.Add(t.Context(), s.Queue, "", row.options)
 			if messaging.Classify(err) != messaging.Hopeless || !strings.Contains(err.Error(), row.want) {
@@ -82,7 +82,7 @@ func TestAddRejectsWhatTheServerWouldIgnore(t *testing.T) {
 
 func TestAddRejectsInvalidArguments(t *testing.T) {
 	t.Parallel()
-	s, ctx := newSite(t), t.Context()
+	s, ctx := newFixture(t), t.Context()
 	_, unnamed := jobs.Type[int, int]{}.Add(ctx, s.Queue, 1)
 	_, spaced := jobs.Type[int, int]{Name: "a b"}.Add(ctx, s.Queue, 1)
 	_, noJSON := jobs.Type[float64, int]{Name: "a"}.Add(ctx, s.Queue, math.NaN())
@@ -97,7 +97,7 @@ func TestAddRejectsInvalidArguments(t *testing.T) {
 
 func TestAddThatWasRefusedIsNotUnconfirmed(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "XQ.SET jobs REFUSE 1", "XADD jobs * type echo data 1")
+	s := newFixture(t, "XQ.SET jobs REFUSE 1", "XADD jobs * type echo data 1")
 	ctx, cancel := context.WithCancel(t.Context())
 	s.Broker().Client().AddHook(cancelsAtFull(cancel))
 	if _, err := echo.Add(ctx, s.Queue, ""); !errcode.Is(err, errcode.Full) || errors.Is(err, messaging.ErrUnconfirmed) {
@@ -126,7 +126,7 @@ func (cancel cancelsAtFull) ProcessHook(next redis.ProcessHook) redis.ProcessHoo
 
 func TestUniqueValueIncludesTheType(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "XQ.SET jobs MAXLEN 9 ACKED")
+	s := newFixture(t, "XQ.SET jobs MAXLEN 9 ACKED")
 	other, once := jobs.Type[string, string]{Name: "other"}, jobs.Options{Unique: "doc 7"}
 	first := s.add(echo, "first", once)
 	if second, third := s.add(echo, "second", once), s.add(other, "", once); second != first || third == first {
@@ -141,7 +141,7 @@ func TestUniqueValueIncludesTheType(t *testing.T) {
 
 func TestDelayedAndRecurringJobs(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	delayed := s.add(echo, "first", jobs.Options{ID: "reminder", Delay: time.Hour})
 	s.add(echo, "second", jobs.Options{ID: "reminder", Delay: time.Minute})
 	s.add(echo, "old", jobs.Options{ID: "digest", Cron: "@hourly", TimeZone: "Europe/Berlin"})
@@ -163,7 +163,7 @@ func TestDelayedAndRecurringJobs(t *testing.T) {
 
 func TestBrokersFieldsSkipTypedJobs(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	//lint:ignore SA1019 released programs set them
 	s.Broker().UniqueBy, s.Broker().MaxLen = "key", 1
 	if first, second := s.add(echo, "", jobs.Options{Key: "k"}), s.add(echo, "", jobs.Options{Key: "k"}); first == second {

@@ -31,8 +31,8 @@ var (
 func echoes(_ context.Context, text string) (string, error) { return text, nil }
 func fails(context.Context, string) (string, error)         { return "", errBoom }
 
-// site is the queue "jobs" on its own server.
-type site struct {
+// fixture is a test server with the queue "jobs".
+type fixture struct {
 	*jobs.Queue
 	t      *testing.T
 	server *millracetest.Server
@@ -41,9 +41,9 @@ type site struct {
 	log strings.Builder
 }
 
-// newSite runs commands, whose words are separated by spaces, on a new server.
-func newSite(t *testing.T, commands ...string) *site {
-	s := &site{t: t, server: millracetest.Run(t)}
+// newFixture runs commands, whose words are separated by spaces, on a new server.
+func newFixture(t *testing.T, commands ...string) *fixture {
+	s := &fixture{t: t, server: millracetest.Run(t)}
 	s.Queue = s.open(s.server.URL())
 	for _, command := range commands {
 		s.do(command)
@@ -51,13 +51,13 @@ func newSite(t *testing.T, commands ...string) *site {
 	return s
 }
 
-func (s *site) open(url string) *jobs.Queue {
+func (s *fixture) open(url string) *jobs.Queue {
 	q := must.Get(jobs.Open(url, "jobs"))(s.t)
 	s.t.Cleanup(func() { q.Close() })
 	return q
 }
 
-func (s *site) do(command string) string {
+func (s *fixture) do(command string) string {
 	s.t.Helper()
 	var args []any
 	for _, word := range strings.Fields(command) {
@@ -66,13 +66,13 @@ func (s *site) do(command string) string {
 	return fmt.Sprint(must.Get(s.Broker().Client().Do(s.t.Context(), args...).Result())(s.t))
 }
 
-func (s *site) Write(p []byte) (int, error) {
+func (s *fixture) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.log.Write(p)
 }
 
-func (s *site) awaitLog(text string) {
+func (s *fixture) awaitLog(text string) {
 	s.t.Helper()
 	waittest.NoError(s.t, func() error {
 		s.mu.Lock()
@@ -85,7 +85,7 @@ func (s *site) awaitLog(text string) {
 }
 
 // start runs a worker until stop is called or the test ends.
-func (s *site) start(w *jobs.Runner) (stop func()) {
+func (s *fixture) start(w *jobs.Runner) (stop func()) {
 	w.Logger = slog.New(slog.NewTextHandler(s, nil))
 	m := messaging.Managed{Run: w.Run}
 	must.OK(s.t, m.Start(s.t.Context()))
@@ -94,22 +94,22 @@ func (s *site) start(w *jobs.Runner) (stop func()) {
 	return stop
 }
 
-func (s *site) work(handlers ...jobs.Handler) (stop func()) {
+func (s *fixture) work(handlers ...jobs.Handler) (stop func()) {
 	return s.start(jobs.Worker(s.Queue, handlers...))
 }
 
-func (s *site) add(kind jobs.Type[string, string], text string, options ...jobs.Options) string {
+func (s *fixture) add(kind jobs.Type[string, string], text string, options ...jobs.Options) string {
 	s.t.Helper()
 	return must.Get(kind.Add(s.t.Context(), s.Queue, text, options...))(s.t)
 }
 
-func (s *site) result(id string) (string, error) {
+func (s *fixture) result(id string) (string, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), waittest.Patience)
 	defer cancel()
 	return echo.Result(ctx, s.Queue, id)
 }
 
-func (s *site) wantResult(id, want string) {
+func (s *fixture) wantResult(id, want string) {
 	s.t.Helper()
 	got, err := s.result(id)
 	if err != nil {
@@ -120,7 +120,7 @@ func (s *site) wantResult(id, want string) {
 	}
 }
 
-func (s *site) await(id string, state messaging.JobState, attempts int) (job messaging.Job) {
+func (s *fixture) await(id string, state messaging.JobState, attempts int) (job messaging.Job) {
 	s.t.Helper()
 	waittest.NoError(s.t, func() (err error) {
 		job, err = s.Job(s.t.Context(), id)
@@ -133,7 +133,7 @@ func (s *site) await(id string, state messaging.JobState, attempts int) (job mes
 }
 
 // settings returns those of the stream, and of the workers' group.
-func (s *site) settings() (stream, group string) {
+func (s *fixture) settings() (stream, group string) {
 	info := xqreply.InfoOf(must.Get(s.Broker().Client().Do(s.t.Context(), "XQ.INFO", "jobs").Result())(s.t))
 	g, _ := info.Group(jobs.Group)
 	return strings.Join(info.Settings, " "), strings.Join(g.Settings, " ")

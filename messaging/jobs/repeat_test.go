@@ -37,7 +37,7 @@ func TestLateCopyOfADelayedJobIsIgnored(t *testing.T) {
 	for name, setup := range map[string][]string{"stream": nil, "topic": {"XQ.TOPIC jobs SHARDS 4 KEY key"}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t, setup...)
+			s := newFixture(t, setup...)
 			sent := new(scheduleRecorder)
 			s.Broker().Client().AddHook(sent)
 			s.work(echo.Handle(echoes))

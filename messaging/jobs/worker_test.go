@@ -50,7 +50,7 @@ func TestWorkerChangesOnlyWhatItNames(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t, row.setup...)
+			s := newFixture(t, row.setup...)
 			ran := make(chan bool)
 			w := jobs.Worker(s.Queue, withAttempts("few", 3).Handle(echoes), withAttempts("echo", 7).Handle(func(context.Context, string) (string, error) {
 				close(ran)
@@ -82,7 +82,7 @@ func TestWorkerRejectsWhatItCannotServe(t *testing.T) {
 		"has ORDERBY customer":   {[]string{group, "XQ.SET jobs GROUP workers ACKWAIT 100 ORDERBY customer"}, one},
 		"a plain consumer group": {[]string{group, "XADD jobs * f v", "XREADGROUP GROUP workers c STREAMS jobs >"}, one},
 	} {
-		s := newSite(t, row.setup...)
+		s := newFixture(t, row.setup...)
 		ctx, cancel := context.WithTimeout(t.Context(), waittest.Patience)
 		if err := jobs.Worker(s.Queue, row.handlers...).Run(ctx); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %s", err, want)
@@ -94,7 +94,7 @@ func TestWorkerRejectsWhatItCannotServe(t *testing.T) {
 func TestAttemptsBelongToAType(t *testing.T) {
 	t.Parallel()
 	for _, setup := range [][]string{nil, {"XQ.TOPIC jobs KEY key"}} {
-		s := newSite(t, setup...)
+		s := newFixture(t, setup...)
 		few, many := withAttempts("few", 2), withAttempts("many", 3)
 		s.work(few.Handle(fails), many.Handle(fails), echo.Handle(echoes))
 		for _, kind := range []jobs.Type[string, string]{few, many} {
@@ -117,14 +117,14 @@ func TestAttemptsBelongToAType(t *testing.T) {
 
 func TestFailedJobIsParkedWithoutADeadLetterQueue(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 9000")
+	s := newFixture(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 9000")
 	s.work(withAttempts("echo", 1).Handle(fails))
 	s.wantResult(s.add(echo, ""), "the job is parked: boom")
 }
 
 func TestJobThatCrashesItsWorkersEndsAtItsOwnLimit(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 9000 DEADLETTER 9 {jobs}.dead HISTORY 900000")
+	s := newFixture(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 9000 DEADLETTER 9 {jobs}.dead HISTORY 900000")
 	id := s.add(echo, "")
 	s.do("XREADGROUP GROUP workers killed STREAMS jobs >")
 	s.do("XCLAIM jobs workers killed 0 " + id + " RETRYCOUNT 2 JUSTID")
@@ -135,7 +135,7 @@ func TestJobThatCrashesItsWorkersEndsAtItsOwnLimit(t *testing.T) {
 
 func TestJobKeepsItsErrorIfItsAttemptsAreLowered(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	stop := s.work(withAttempts("echo", 5).Handle(fails))
 	id := s.add(echo, "")
 	s.await(id, messaging.JobRetrying, 1)
@@ -147,7 +147,7 @@ func TestJobKeepsItsErrorIfItsAttemptsAreLowered(t *testing.T) {
 
 func TestBriefRetriesObeyTheOperator(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	hasty := jobs.Type[string, string]{Name: "echo", Retry: messaging.Retry{Min: time.Millisecond, Max: time.Millisecond}}
 	s.work(hasty.Handle(func(ctx context.Context, text string) (string, error) {
 		if jobs.Current(ctx).Attempt == 3 {
@@ -167,7 +167,7 @@ func TestBriefRetriesObeyTheOperator(t *testing.T) {
 
 func TestRecreatedGroupRunsNoFinishedJobAgain(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	var runs atomic.Int64
 	s.work(echo.Handle(func(context.Context, string) (string, error) { return fmt.Sprint(runs.Add(1)), nil }))
 	ordered := jobs.Options{Key: "k"}
@@ -182,7 +182,7 @@ func TestRecreatedGroupRunsNoFinishedJobAgain(t *testing.T) {
 
 func TestUnknownTypeWaitsForItsWorker(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	newer := withAttempts("newer", 5)
 	stop := s.work(newer.Handle(fails))
 	id := s.add(newer, "done")
@@ -207,7 +207,7 @@ func TestUnknownTypeWaitsForItsWorker(t *testing.T) {
 
 func TestMalformedJobsBecomeDeadLetters(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	s.work(echo.Handle(echoes))
 	for fields, want := range map[string]string{"to eve": "not a typed job", "type echo": "not a typed job", "type echo data {": "decode"} {
 		_, err := s.result(s.do("XADD jobs * " + fields))
@@ -219,7 +219,7 @@ func TestMalformedJobsBecomeDeadLetters(t *testing.T) {
 
 func TestOnlyUnavailablePausesAWorker(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	var calls atomic.Int64
 	w := jobs.Worker(s.Queue, echo.Handle(func(_ context.Context, text string) (string, error) {
 		switch text {
@@ -244,7 +244,7 @@ func TestOnlyUnavailablePausesAWorker(t *testing.T) {
 
 func TestDefaultRetriesSpanAboutADay(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	s.work(echo.Handle(fails))
 	id := s.add(echo, "")
 	var total time.Duration
@@ -263,7 +263,7 @@ func TestDefaultRetriesSpanAboutADay(t *testing.T) {
 
 func TestTimeoutBelongsToAType(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	hasty := jobs.Type[string, string]{Name: "hasty", Timeout: time.Millisecond, Retry: messaging.Retry{Attempts: 1}}
 	handle := func(ctx context.Context, _ string) (string, error) {
 		if _, limited := ctx.Deadline(); !limited {
@@ -279,7 +279,7 @@ func TestTimeoutBelongsToAType(t *testing.T) {
 
 func TestResultThatCannotBeStoredIsAnError(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	export := jobs.Type[string, any]{Name: "export"}
 	s.work(export.Handle(func(_ context.Context, kind string) (any, error) {
 		return map[string]any{"large": strings.Repeat("x", 1<<17), "NaN": math.NaN(), "number": 7}[kind], nil
@@ -298,7 +298,7 @@ func TestResultThatCannotBeStoredIsAnError(t *testing.T) {
 
 func TestHighestPriorityRunsFirst(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	s.Prioritized = true
 	var ids []string
 	for _, priority := range []int{0, 200, 9} {
@@ -315,7 +315,7 @@ func TestHighestPriorityRunsFirst(t *testing.T) {
 
 func TestProgressMiddlewareAndAbort(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFixture(t)
 	ended := make(chan string, 1)
 	w := jobs.Worker(s.Queue, echo.Handle(func(ctx context.Context, _ string) (string, error) {
 		must.OK(t, messaging.SetProgress(ctx, fmt.Sprint(jobs.Current(ctx))))
@@ -340,7 +340,7 @@ func TestProgressMiddlewareAndAbort(t *testing.T) {
 
 func TestWorkerFollowsTheOperatorsBatch(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 90000 ORDERBY key BATCH 5 HISTORY 900000")
+	s := newFixture(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 90000 ORDERBY key BATCH 5 HISTORY 900000")
 	ordered := jobs.Options{Key: "k"}
 	bad, later := s.add(echo, "bad", ordered), s.add(echo, "later", ordered)
 	s.work(withAttempts("echo", 2).Handle(func(_ context.Context, text string) (string, error) {
@@ -358,7 +358,7 @@ func TestWorkerFollowsTheOperatorsBatch(t *testing.T) {
 
 func TestUserOfTheManualRunsTypedJobs(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "ACL SETUSER shop on >sesame ~jobs ~{jobs}.dead +@stream +@transaction +@connection -@dangerous")
+	s := newFixture(t, "ACL SETUSER shop on >sesame ~jobs ~{jobs}.dead +@stream +@transaction +@connection -@dangerous")
 	s.Queue = s.open(strings.Replace(s.server.URL(), "//", "//shop:sesame@", 1))
 	kind := jobs.Type[string, string]{Name: "echo", Retry: messaging.Retry{Attempts: 2, Min: time.Hour}}
 	id := s.add(kind, "", jobs.Options{Unique: "u", Key: "k"})
