@@ -67,10 +67,10 @@ func TestTypedJobsSurviveFailovers(t *testing.T) {
 // jobTrial is a cluster with producers and workers, each of which has opened the queue by its URL.
 type jobTrial struct {
 	millraceHosts
-	t          *testing.T
-	url, queue string
+	t     *testing.T
+	queue string
+	url   func(first int) string // the client prefers this node, unless it asks the Sentinels
 
-	shared            *typed.Queue // of the producers
 	producers, bursts []*activity
 	handled           map[string]*activity // by kind of job
 
@@ -89,18 +89,22 @@ func startJobsWithSentinels(t *testing.T) *jobTrial {
 	s := formWithSentinels(t, c)
 	url := fmt.Sprintf("redis://:%[1]s@%[2]s?addr=%[3]s&master_name=%[4]s&password=%[1]s",
 		failoverPassword, s.seeds()[0], strings.Join(s.seeds()[1:], "&addr="), failoverMaster)
-	return newJobTrial(c, url, s.master())
+	return newJobTrial(c, func(int) string { return url }, s.master())
 }
 
 func startJobsWithRedirects(t *testing.T) *jobTrial {
 	c := planJobCluster(t, "--routing", "redirect")
 	c.Form()
-	url := fmt.Sprintf("redis://:%s@%s?addr=%s", failoverPassword, c.Addrs()[0], strings.Join(c.Addrs()[1:], "&addr="))
+	all := c.Addrs()
+	url := func(first int) string {
+		addrs := slices.Concat(all[first:], all[:first])
+		return fmt.Sprintf("redis://:%s@%s?addr=%s", failoverPassword, addrs[0], strings.Join(addrs[1:], "&addr="))
+	}
 	return newJobTrial(c, url, 0)
 }
 
 // newJobTrial chooses a queue whose leader is the node to which the clients connect first.
-func newJobTrial(c *node.Cluster, url string, leader int) *jobTrial {
+func newJobTrial(c *node.Cluster, url func(int) string, leader int) *jobTrial {
 	queue := "jobs"
 	for n := 0; c.LeaderOf(queue) != leader; n++ {
 		queue = fmt.Sprint("jobs", n)
@@ -108,8 +112,9 @@ func newJobTrial(c *node.Cluster, url string, leader int) *jobTrial {
 	return &jobTrial{millraceHosts: millraceHosts{c}, t: c.T, url: url, queue: queue, ids: map[string]string{}}
 }
 
+// open returns a client that is connected to the queue's leader.
 func (j *jobTrial) open() *typed.Queue {
-	q := must.Get(typed.Open(j.url, j.queue))(j.t)
+	q := must.Get(typed.Open(j.url(j.LeaderOf(j.queue)), j.queue))(j.t)
 	j.t.Cleanup(func() { q.Close() })
 	return q
 }
@@ -126,7 +131,6 @@ func (j *jobTrial) start(delay time.Duration) {
 	j.startWorker()
 
 	q := j.open()
-	j.shared = q
 	produce := func(name string, write writeFunc) {
 		j.producers = append(j.producers, startWriting(j.t, name, 20*time.Millisecond, write))
 	}
@@ -201,12 +205,15 @@ func (j *jobTrial) awaitActivity(when string) {
 }
 
 // play injects a fault on the queue's leader. A burst of adds makes it likely that a reply is lost.
+// The burst has a new client: the older ones have moved to other nodes, which forward their adds, and
+// conceal the leader's failure.
 func (j *jobTrial) play(fault hostFault) {
+	q := j.open()
 	leader := j.LeaderOf(j.queue)
 	var burst []*activity
 	for range 8 {
 		name := fmt.Sprint("plain:burst", len(j.bursts)+len(burst))
-		burst = append(burst, startWriting(j.t, name, time.Millisecond, j.adder(j.shared, echoJob, typed.Options{})))
+		burst = append(burst, startWriting(j.t, name, time.Millisecond, j.adder(q, echoJob, typed.Options{})))
 	}
 	awaitActivity(j.t, "before the fault", burst)
 	fault.inject(j, leader)
