@@ -69,7 +69,9 @@ type jobTrial struct {
 	millraceHosts
 	t     *testing.T
 	queue string
-	url   func(first int) string // the client prefers this node, unless it asks the Sentinels
+	// front returns the node to which a new client connects, and url the URL that makes it do so.
+	front func() int
+	url   func() string
 
 	producers, bursts []*activity
 	handled           map[string]*activity // by kind of job
@@ -89,32 +91,35 @@ func startJobsWithSentinels(t *testing.T) *jobTrial {
 	s := formWithSentinels(t, c)
 	url := fmt.Sprintf("redis://:%[1]s@%[2]s?addr=%[3]s&master_name=%[4]s&password=%[1]s",
 		failoverPassword, s.seeds()[0], strings.Join(s.seeds()[1:], "&addr="), failoverMaster)
-	return newJobTrial(c, func(int) string { return url }, s.master())
+	j := newJobTrial(c, s.master())
+	j.front, j.url = s.master, func() string { return url }
+	return j
 }
 
 func startJobsWithRedirects(t *testing.T) *jobTrial {
 	c := planJobCluster(t, "--routing", "redirect")
 	c.Form()
-	all := c.Addrs()
-	url := func(first int) string {
+	j, all := newJobTrial(c, 0), c.Addrs()
+	j.front = func() int { return c.LeaderOf(j.queue) }
+	j.url = func() string {
+		first := j.front()
 		addrs := slices.Concat(all[first:], all[:first])
 		return fmt.Sprintf("redis://:%s@%s?addr=%s", failoverPassword, addrs[0], strings.Join(addrs[1:], "&addr="))
 	}
-	return newJobTrial(c, url, 0)
+	return j
 }
 
 // newJobTrial chooses a queue whose leader is the node to which the clients connect first.
-func newJobTrial(c *node.Cluster, url func(int) string, leader int) *jobTrial {
+func newJobTrial(c *node.Cluster, leader int) *jobTrial {
 	queue := "jobs"
 	for n := 0; c.LeaderOf(queue) != leader; n++ {
 		queue = fmt.Sprint("jobs", n)
 	}
-	return &jobTrial{millraceHosts: millraceHosts{c}, t: c.T, url: url, queue: queue, ids: map[string]string{}}
+	return &jobTrial{millraceHosts: millraceHosts{c}, t: c.T, queue: queue, ids: map[string]string{}}
 }
 
-// open returns a client that is connected to the queue's leader.
 func (j *jobTrial) open() *typed.Queue {
-	q := must.Get(typed.Open(j.url(j.LeaderOf(j.queue)), j.queue))(j.t)
+	q := must.Get(typed.Open(j.url(), j.queue))(j.t)
 	j.t.Cleanup(func() { q.Close() })
 	return q
 }
@@ -204,25 +209,23 @@ func (j *jobTrial) awaitActivity(when string) {
 	}
 }
 
-// play injects a fault on the queue's leader. A burst of adds makes it likely that a reply is lost.
-// The burst has a new client: the older ones have moved to other nodes, which forward their adds, and
-// conceal the leader's failure.
+// play injects a fault on the node that a burst of adds uses, so that a reply is probably lost. At
+// first that is the queue's leader. A node that forwards adds would conceal the leader's failure.
 func (j *jobTrial) play(fault hostFault) {
-	q := j.open()
-	leader := j.LeaderOf(j.queue)
+	q, victim := j.open(), j.front()
 	var burst []*activity
 	for range 8 {
 		name := fmt.Sprint("plain:burst", len(j.bursts)+len(burst))
 		burst = append(burst, startWriting(j.t, name, time.Millisecond, j.adder(q, echoJob, typed.Options{})))
 	}
 	awaitActivity(j.t, "before the fault", burst)
-	fault.inject(j, leader)
+	fault.inject(j, victim)
 	for _, p := range burst {
 		p.stop()
 	}
 	j.bursts = append(j.bursts, burst...)
 	j.awaitActivity("while a node is out of service")
-	fault.repair(j, leader)
+	fault.repair(j, victim)
 	awaitActivity(j.t, "after the repair", j.producers)
 }
 
