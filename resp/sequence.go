@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/broken"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -63,7 +64,7 @@ func (q *sequence) decided() []*replication.Request {
 	if broken.Is(broken.SequenceRunsTwice) && len(q.req.Exec) < len(q.members) {
 		return nil
 	}
-	if q.outcome == replication.Ran || q.outcome == replication.Uncertain || bytes.HasPrefix(q.failure, []byte("-CLUSTERDOWN ")) {
+	if q.outcome == replication.Ran || q.outcome == replication.Uncertain || errcode.OfReply(q.failure) == errcode.ClusterDown {
 		return q.req.Exec
 	}
 	return nil

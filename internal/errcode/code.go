@@ -1,6 +1,7 @@
 package errcode
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"strings"
@@ -90,6 +91,16 @@ func Is(err error, codes ...Code) bool {
 	}
 	word, _, _ := strings.Cut(r.Error(), " ")
 	return slices.ContainsFunc(codes, func(c Code) bool { return c == Code(word) || glob.Match(c, r.Error()) })
+}
+
+// OfReply returns the code of an error in RESP, which is its first word, or "" for another reply.
+func OfReply(reply []byte) Code {
+	text, isError := bytes.CutPrefix(reply, []byte("-"))
+	if !isError {
+		return ""
+	}
+	word, _, _ := bytes.Cut(bytes.TrimSpace(text), []byte(" "))
+	return Code(word)
 }
 
 // IsUnknown reports whether the server lacks a command.

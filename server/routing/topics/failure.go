@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -32,22 +33,26 @@ const (
 	needsSpans
 )
 
-// causes has the beginning of the replies of each cause. Partitions answer in RESP, also across nodes,
-// so newFailure is the one place that reads the text of an error.
-var causes = []struct {
-	prefix string
-	cause  cause
-}{
-	{"-CLUSTERDOWN ", unavailable},
-	{"-READONLY ", readOnly},
-	{"-MISCONF ", readOnly},
-	{"-NOGROUP ", noGroup},
-	{"-BUSYGROUP ", busyGroup},
-	{"-FULL ", shardFull},
-	{"-" + commands.ErrShardMissing.Error(), shardMissing},
-	{"-" + commands.ErrTopicCreated.Error(), topicCreated},
-	{"-" + commands.ErrNeedsSpans.Error(), needsSpans},
-}
+// The causes, by the code or the beginning of a reply. Partitions answer in RESP, also across nodes, so
+// newFailure is the one place that reads an error.
+var (
+	causeOfCode = map[errcode.Code]cause{
+		errcode.ClusterDown: unavailable,
+		errcode.ReadOnly:    readOnly,
+		errcode.Misconf:     readOnly,
+		errcode.NoGroup:     noGroup,
+		errcode.BusyGroup:   busyGroup,
+		errcode.Full:        shardFull,
+	}
+	unresolvedCauses = []struct {
+		prefix string
+		cause  cause
+	}{
+		{"-" + commands.ErrShardMissing.Error(), shardMissing},
+		{"-" + commands.ErrTopicCreated.Error(), topicCreated},
+		{"-" + commands.ErrNeedsSpans.Error(), needsSpans},
+	}
+)
 
 var (
 	// errMoved means that the shards of a pinned part are no longer those of one partition.
@@ -59,8 +64,8 @@ var (
 )
 
 func newFailure(o replication.Outcome, reply []byte) *failure {
-	f := &failure{outcome: o, reply: bytes.Clone(reply)}
-	for _, c := range causes {
+	f := &failure{outcome: o, reply: bytes.Clone(reply), cause: causeOfCode[errcode.OfReply(reply)]}
+	for _, c := range unresolvedCauses {
 		if bytes.HasPrefix(reply, []byte(c.prefix)) {
 			f.cause = c.cause
 		}
