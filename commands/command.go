@@ -111,6 +111,11 @@ const (
 	Probes
 	// BeginsMulti marks MULTI.
 	BeginsMulti
+	// Delivers marks the read of a consumer group. It neither serves nor fails other blocked clients.
+	Delivers
+	// Rearranges marks a write that can give blocked clients data that Wakes does not predict, or replace or
+	// reconfigure a stream's groups. The table derives it for most commands.
+	Rearranges
 )
 
 // KeySpec describes the positions of keys among the arguments, and how the command accesses them. It mirrors the key specifications of
@@ -235,7 +240,8 @@ type Command struct {
 	Predict func(args [][]byte, db int, proto wire.Proto, node Node) (int, wire.Proto)
 	// Wakes returns how many elements the command may add to which keys, so that clients blocked on those keys are served in the same
 	// log entry. If it is nil, they are served one log entry later, after c.Signal is called for the key.
-	Wakes func(args [][]byte) Wake
+	Wakes   func(args [][]byte) Wake
+	Entries EntryUse
 	// Quiet reports whether a write command would be a no-op, so that it can run as a read instead of being appended to the log. It is
 	// called when all log entries have been applied. If it is nil, the command always goes through the log. Work that
 	// maintenance does anyway, such as skipping filtered entries, does not count as a change.

@@ -26,6 +26,7 @@ var copyKey = Command{
 	},
 	Names: deadLetterStreamsOfSource, DeadLetterSource: destinationIfDeadLetters,
 	Class: Log, Run: runCopy,
+	Entries: EntryUse{Transfer: WholeValue, Destination: destinationOfCopy},
 	Quiet: func(c *Call) bool {
 		o, err := parseCopy(c)
 		if err != nil {
@@ -35,6 +36,15 @@ var copyKey = Command{
 		old, alsoKnown := c.QuietKey(c.State.DB(o.db), c.Args[2])
 		return known && alsoKnown && (k == nil || old != nil && !o.replace)
 	},
+}
+
+func destinationOfCopy(db int, args [][]byte) keyspace.StreamName {
+	for i := 3; i+1 < len(args); i++ {
+		if EqualFold(args[i], "db") {
+			db, _ = otherDB(args[i+1])
+		}
+	}
+	return secondKey(db, args)
 }
 
 type copyOptions struct {
@@ -126,11 +136,17 @@ var move = Parsed(Command{
 	Since:   "1.0.0", Group: "generic", Complexity: "O(1)",
 	Arguments: []Argument{KeyArgument, {Name: "db", Type: "integer"}},
 	Arity:     3, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast,
-	Keys:  OneKey(1, "RW", "access", "update"),
-	Class: Log,
+	Keys:    OneKey(1, "RW", "access", "update"),
+	Class:   Log,
+	Entries: EntryUse{Transfer: WholeValue, Destination: destinationOfMove},
 }, parseMove, runMove, quietMove)
 
 func parseMove(args [][]byte) (db int, err error) { return otherDB(args[2]) }
+
+func destinationOfMove(_ int, args [][]byte) keyspace.StreamName {
+	db, _ := parseMove(args)
+	return keyspace.StreamName{DB: db, Name: string(args[1])}
+}
 
 // checkMove returns an error if keys cannot be moved from the selected database to db.
 func checkMove(c *Call, db int) error {

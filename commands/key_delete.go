@@ -18,6 +18,7 @@ var del = Command{
 	Tips:  []string{"request_policy:multi_shard", "response_policy:agg_sum"},
 	Keys:  []KeySpec{{Flags: []string{"RM", "delete"}, Begin: 1, Last: -1, Step: 1}},
 	Class: Log, Run: runDel, Quiet: NoneExists, Spread: spreadDelete,
+	Entries: EntryUse{Transfer: NoTransfer},
 }
 
 // UNLINK key [key ...]: the same as DEL, since both free memory in the background.
@@ -31,6 +32,7 @@ var unlink = Command{
 	Arity:      -2, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast,
 	Tips: del.Tips, Keys: del.Keys,
 	Class: Log, Run: runDel, Quiet: NoneExists, Spread: spreadDelete,
+	Entries: EntryUse{Transfer: NoTransfer},
 }
 
 func runDel(c *Call) error {
@@ -86,6 +88,7 @@ func flushCommand(name, summary string, flush func(c *Call)) Command {
 		Arity: -1, Flags: Write, Categories: CatKeyspace | CatWrite | CatSlow | CatDangerous,
 		Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
 		Class: Log, Check: checkFlush, Spread: spreadFlush, CoversDatabase: name == "flushdb",
+		Entries: EntryUse{Transfer: NoTransfer},
 		Run: func(c *Call) error {
 			if err := checkFlush(c.Args); err != nil {
 				return err

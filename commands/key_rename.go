@@ -17,7 +17,8 @@ var (
 		Arguments: renameArguments,
 		Arity:     3, Flags: Write, Categories: CatKeyspace | CatWrite | CatSlow,
 		Keys: renameKeys("update"), DeadLetterSource: destinationIfDeadLetters,
-		Class: Log,
+		Class:   Log,
+		Entries: EntryUse{Transfer: WholeValue, Destination: secondKey},
 		Run: func(c *Call) error {
 			if _, err := renameKey(c, false); err != nil {
 				return err
@@ -35,7 +36,8 @@ var (
 		Arguments: renameArguments,
 		Arity:     3, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast,
 		Keys: renameKeys("insert"), DeadLetterSource: destinationIfDeadLetters,
-		Class: Log,
+		Class:   Log,
+		Entries: EntryUse{Transfer: WholeValue, Destination: secondKey},
 		Run: func(c *Call) error {
 			renamed, err := renameKey(c, true)
 			if err != nil {
@@ -105,6 +107,7 @@ var swapDB = Parsed(Command{
 	Arguments: []Argument{{Name: "index1", Type: "integer"}, {Name: "index2", Type: "integer"}},
 	Arity:     3, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast | CatDangerous,
 	Class: Log, Spread: &Spread{merge: spreadOK.merge, partly: errSwappedPartly, fences: true, check: checkSwapArgs},
+	Entries:     EntryUse{Transfer: WholeDatabases},
 	NeedsTopics: func([][]byte) bool { return true },
 }, parseSwap, runSwapDB, func(c *Call, s swap) bool {
 	return s.i == s.j || !c.hasDB(s.i) || !c.hasDB(s.j)

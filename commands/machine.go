@@ -30,6 +30,7 @@ type Machine struct {
 	databases int // number of databases that clients may select
 	state     *keyspace.State
 	logger    *slog.Logger
+	hasRules  atomic.Bool // State.HasRules after the latest log entry
 
 	call         Call // the command being applied
 	effects      Effects
@@ -89,6 +90,7 @@ func (m *Machine) UseRulesOf020() { m.rules020 = true }
 // Adopt replaces the state. The machine takes ownership of the new state.
 func (m *Machine) Adopt(state *keyspace.State) {
 	m.state = state
+	m.hasRules.Store(state.HasRules())
 	m.slots = m.Ownership().Range
 	state.Observe(m.observer)
 	state.ObserveJobs(&m.jobs)
@@ -240,6 +242,7 @@ func (m *Machine) Changed() bool { return m.state.Changed() }
 // Ready returns the keys passed to Call.Signal since the last call, which blocked commands should check again. all is true if every
 // blocked command should check its keys again. The slice is valid until the next Begin.
 func (m *Machine) Ready() (keys []blocking.Signal, all bool) {
+	m.hasRules.Store(m.state.HasRules())
 	keys, all = m.effects.Ready, m.effects.All
 	if m.state.TopicClock() > 0 {
 		keys = appendTopicSignals(keys)

@@ -37,11 +37,11 @@ func (m *Machine) Observes(r Request, data []blocking.Wake) bool {
 // predicts that. all is set if these may be any keys. It has the same concurrency rules as Read.
 func (m *Machine) Affects(r Request, to []blocking.Wake) (_ []blocking.Wake, all bool) {
 	switch cmd := r.Command; {
-	case cmd.Class != Log || cmd.Name == "xreadgroup" || cmd.Name == SpanRead:
+	case cmd.Class != Log || cmd.Has(Delivers):
 		return to, false
 	case cmd.Scripts:
 		return to, true
-	case cmd.SpansPartitions(), cmd.Name == "move", cmd.Name == "copy":
+	case cmd.SpansPartitions(), cmd.Entries.Transfer == WholeValue && cmd.Entries.Destination(r.DBIndex, r.Args).DB != r.DBIndex:
 		return to, cmd.Flags&Write != 0
 	}
 	var few [4]Key
@@ -60,24 +60,9 @@ func (m *Machine) kindOf(db int, name []byte) blocking.Kind {
 	return blocking.AnyKind
 }
 
-// ignoresNewEntries reports whether a command neither deletes the newest entries of a stream, nor
-// depends on their delivery.
 func (m *Machine) ignoresNewEntries(r Request, name []byte) bool {
 	key, _ := m.state.DB(r.DBIndex).Get(name, m.time)
-	switch r.Command.Name {
-	case "xack", "xq.ack", "xlen", "xrange", "xrevrange", "xread":
-		return true
-	case "expire", "pexpire":
-		ttl, _ := ParseInt(r.Args[2])
-		return ttl > 0
-	case "xadd":
-		o, _ := parseAdd(r.Args)
-		return keepsNewEntries(streamOf(key), o.Trim)
-	case "xtrim":
-		o, _ := parseTrim(r.Args)
-		return keepsNewEntries(streamOf(key), o.Trim)
-	}
-	return false
+	return r.Command.KeepsEntries(r.Args, streamOf(key))
 }
 
 // keepsNewEntries reports whether the entries that are about to be added to a stream survive a trim,

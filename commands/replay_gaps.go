@@ -278,8 +278,8 @@ func (gs *gaps) traceScript(c *Call, keys [][]byte) {
 		case d == nil:
 		case d.derived:
 			gs.diverged = true
-		case c.Command.Name == "xadd":
-		case c.Command.Name == "xreadgroup", c.Command.Name == "xack":
+		case c.Command.Entries.Depends == OnLastID:
+		case c.Command.Entries.Depends == OnGroups:
 			gs.diverged = gs.diverged || len(d.groups) > 0
 		default:
 			gs.diverged = true
@@ -289,24 +289,22 @@ func (gs *gaps) traceScript(c *Call, keys [][]byte) {
 
 // follow extends a doubt to the keys to which a command may have moved entries.
 func (gs *gaps) follow(c *Call, keys [][]byte) {
-	name := func(i int) keyspace.StreamName { return keyspace.StreamName{DB: c.DBIndex, Name: string(keys[i])} }
-	inAllDatabases := func(from keyspace.StreamName, to string) {
-		for db := range c.State.Databases() {
-			gs.copy(from, keyspace.StreamName{DB: db, Name: to})
-		}
-	}
-	switch c.Command.Name {
-	case "rename", "renamenx":
-		gs.copy(name(0), name(1))
-	case "copy", "move":
-		inAllDatabases(name(0), name(len(keys)-1).Name)
-	case "swapdb":
+	switch use := &c.Command.Entries; use.Transfer {
+	case WholeValue:
+		gs.copy(keyspace.StreamName{DB: c.DBIndex, Name: string(keys[0])}, use.Destination(c.DBIndex, c.Args))
+	case WholeDatabases:
 		for _, key := range slices.Collect(maps.Keys(gs.keys)) {
-			inAllDatabases(key, key.Name)
+			for db := range c.State.Databases() {
+				gs.copy(key, keyspace.StreamName{DB: db, Name: key.Name})
+			}
 		}
-	case "xq.redrive":
-		if gs.keys[name(0)] != nil {
+	case ToSecondKey:
+		if gs.find(c, keys[0]) != nil {
 			gs.derive(c, keys[1])
+		}
+	case FromSecondKey:
+		if gs.find(c, keys[1]) != nil {
+			gs.derive(c, keys[0])
 		}
 	}
 }

@@ -20,6 +20,17 @@ const (
 	minStepBudget = 128
 )
 
+// Stepwise reports whether the read of a group on a key may take several log entries. It has the same
+// concurrency rules as Read.
+func (m *Machine) Stepwise(db int, name []byte) bool {
+	key, _ := m.state.DB(db).Get(name, m.time)
+	s := streamOf(key)
+	return s != nil && s.HasRules()
+}
+
+// AnyStepwise reports whether Stepwise is true for any key. It is safe for concurrent use.
+func (m *Machine) AnyStepwise() bool { return m.hasRules.Load() }
+
 // stepHost implements groups.Host. Maintenance leaves reply and options nil.
 type stepHost struct {
 	c       *Call

@@ -65,6 +65,9 @@ func (t *Table) register(c, container *Command) {
 		k.access, k.routedOnly = accessOf(k.Flags), slices.Contains(k.Flags, NotKey)
 	}
 	c.returnsData = returnsData(c)
+	if rearranges(c) {
+		c.Traits |= Rearranges
+	}
 }
 
 // Commands returns all top-level commands. Subcommands are in the Sub field of their parent. The caller must not change the slice.

@@ -32,6 +32,7 @@ func spanCommands() []*Command {
 		{Name: SpanWait, Class: Read, Keys: ends, Run: onSpan((*span).awaitEntry), MayBlock: func([][]byte) bool { return true }},
 		{
 			Name: SpanRead, Keys: ends, Run: runSpanRead, Quiet: quietSpanRead, Prefetch: prefetchSpanRead, returnsData: true,
+			Traits:   Delivers,
 			MayBlock: func(args [][]byte) bool { return mayBlock(args[2:]) },
 			stores:   func(args [][]byte) [][]byte { return consumerOfRead(args[2:]) },
 		},

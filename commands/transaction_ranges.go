@@ -95,22 +95,9 @@ func (o keyOrigins) of(db int, key []byte) keyspace.StreamName {
 
 // follow assumes that the command succeeds.
 func (o keyOrigins) follow(q Request) {
-	to := keyspace.StreamName{DB: q.DBIndex}
-	switch q.Command.Name {
-	case "rename", "renamenx", "copy":
-		to.Name = string(q.Args[2])
-		for i := 3; i+1 < len(q.Args); i++ {
-			if EqualFold(q.Args[i], "db") {
-				to.DB, _ = otherDB(q.Args[i+1])
-			}
-		}
-	case "move":
-		to.Name = string(q.Args[1])
-		to.DB, _ = parseMove(q.Args)
-	default:
-		return
+	if use := &q.Command.Entries; use.Transfer == WholeValue {
+		o[use.Destination(q.DBIndex, q.Args)] = o.of(q.DBIndex, q.Args[1])
 	}
-	o[to] = o.of(q.DBIndex, q.Args[1])
 }
 
 // rangesOf returns Command.ranges for XRANGE or XREVRANGE.

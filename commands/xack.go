@@ -20,6 +20,7 @@ var xack = Command{
 	Arity:      -4, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "update"),
 	Class:    Log,
+	Entries:  EntryUse{Depends: OnGroups, Keeps: keepsAlways},
 	Prefetch: prefetchAcked,
 	Run:      runXAck,
 	Quiet:    quietXAck,

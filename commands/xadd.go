@@ -64,6 +64,10 @@ var xadd = Parsed(Command{
 		Notes: "UPDATE instead of INSERT because of the optional trimming feature",
 	}},
 	Class: Log, Wakes: wakesReaders,
+	Entries: EntryUse{Depends: OnLastID, Keeps: func(args [][]byte, s *keyspace.StreamValue) bool {
+		o, _ := parseAdd(args)
+		return keepsNewEntries(s, o.Trim)
+	}},
 	Prefetch: prefetchXAdd,
 }, parseAdd, runXAdd, nil)
 

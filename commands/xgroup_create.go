@@ -20,8 +20,9 @@ var xgroupCreate = Parsed(Command{
 		entriesReadArgument,
 	},
 	Arity: -5, Flags: Write | DenyOOM, Categories: CatWrite | CatStream | CatSlow,
-	Keys:  OneKey(2, "RW", "insert"),
-	Class: Log,
+	Keys:   OneKey(2, "RW", "insert"),
+	Class:  Log,
+	Traits: Rearranges,
 }, parseXGroupCreate, runXGroupCreate, quietXGroupCreate)
 
 func parseXGroupCreate(args [][]byte) (groupOptions, error) { return parseGroupOptions(args, true) }

@@ -12,10 +12,11 @@ var xgroupDestroy = Command{
 	Complexity: "O(N) where N is the number of entries in the group's pending entries list (PEL).",
 	Arguments:  []Argument{KeyArgument, groupArgument},
 	Arity:      4, Flags: Write, Categories: CatWrite | CatStream | CatSlow,
-	Keys:  OneKey(2, "RW", "delete"),
-	Class: Log,
-	Run:   runXGroupDestroy,
-	Quiet: quietXGroupDestroy,
+	Keys:   OneKey(2, "RW", "delete"),
+	Class:  Log,
+	Traits: Rearranges,
+	Run:    runXGroupDestroy,
+	Quiet:  quietXGroupDestroy,
 }
 
 func runXGroupDestroy(c *Call) error {

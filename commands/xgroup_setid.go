@@ -17,8 +17,9 @@ var xgroupSetID = Parsed(Command{
 	History:   [][2]string{{"7.0.0", "Added the optional `entries_read` argument."}},
 	Arguments: []Argument{KeyArgument, groupArgument, groupIDArgument, entriesReadArgument},
 	Arity:     -5, Flags: Write, Categories: CatWrite | CatStream | CatSlow,
-	Keys:  OneKey(2, "RW", "update"),
-	Class: Log,
+	Keys:   OneKey(2, "RW", "update"),
+	Class:  Log,
+	Traits: Rearranges,
 }, parseXGroupSetID, runXGroupSetID, nil)
 
 func parseXGroupSetID(args [][]byte) (groupOptions, error) { return parseGroupOptions(args, false) }

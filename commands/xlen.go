@@ -10,9 +10,10 @@ var xlen = Command{
 	Since:   "5.0.0", Group: "stream", Complexity: "O(1)",
 	Arguments: []Argument{KeyArgument},
 	Arity:     2, Flags: ReadOnly | Fast, Categories: CatRead | CatStream | CatFast,
-	Keys:  OneKey(1, "RO"),
-	Class: Read,
-	Run:   runXLen,
+	Keys:    OneKey(1, "RO"),
+	Class:   Read,
+	Entries: EntryUse{Keeps: keepsAlways},
+	Run:     runXLen,
 }
 
 func runXLen(c *Call) error {

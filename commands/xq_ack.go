@@ -31,6 +31,7 @@ var xqAck = Parsed(Command{
 	Arity: -5, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:        OneKey(1, "RW", "update"),
 	Class:       Log,
+	Entries:     EntryUse{Keeps: keepsAlways},
 	stores:      func(args [][]byte) [][]byte { return args[3:] },
 	spaceAdvice: "results are limited to 1024 bytes until space is freed: send a shorter one, or use XACK",
 	Prefetch: func(t *Prefetcher, args [][]byte) {

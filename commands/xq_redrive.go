@@ -30,6 +30,7 @@ var xqRedrive = Parsed(Command{
 	Arity: -6, Flags: Write, Categories: CatWrite | CatStream | CatSlow,
 	Keys:        []KeySpec{{Flags: []string{"RW", "update"}, Begin: 1, Last: 1, Step: 1}},
 	Class:       Log,
+	Entries:     EntryUse{Transfer: ToSecondKey},
 	Prefetch:    prefetchRedrive,
 	NeedsTopics: inTwoSlots(func([][]byte) []int { return []int{1, 2} }),
 }, parseRedrive, runXQRedrive, nil)

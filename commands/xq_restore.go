@@ -35,6 +35,7 @@ var xqRestore = Parsed(Command{
 	Names: deadLetterStreamsOfDump, DeadLetterSource: restoredKeyIfDeadLetters,
 	NeedsTopics: inTwoSlots(func([][]byte) []int { return []int{1, 2} }),
 	Class:       Log,
+	Entries:     EntryUse{Transfer: FromSecondKey},
 }, parseXQRestore, runXQRestore, nil)
 
 func parseXQRestore(args [][]byte) (replace bool, err error) {
@@ -98,7 +99,7 @@ func parseDumpFor(c *Call, source *keyspace.Key, dump []byte) (*keyspace.Dumped,
 	if err != nil {
 		return nil, errDumpFormat
 	}
-	if !value.Fits(entries) {
+	if !value.Fits(entries, c.gaps().find(c, c.Args[2]) != nil) {
 		return nil, errRestoreMisfit
 	}
 	return value, nil

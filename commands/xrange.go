@@ -22,6 +22,7 @@ var xrange = Parsed(Command{
 	Arity: -4, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(1, "RO", "access"),
 	Class: Read, ranges: rangesOf(parseXRange),
+	Entries: EntryUse{Keeps: keepsAlways},
 }, parseXRange, runRange, nil)
 
 // rangeOptions are the arguments of XRANGE and XREVRANGE.

@@ -36,6 +36,7 @@ var xread = Parsed(Command{
 	Keys:       []KeySpec{{Flags: []string{"RO", "access"}, Keyword: "STREAMS", Begin: 1, Last: -1, Step: 1, Limit: 2}},
 	FindKeys:   findReadKeys,
 	Class:      Read,
+	Entries:    EntryUse{Keeps: keepsAlways},
 	Traits:     Probes,
 	Spread:     spreadRead,
 	MayBlock:   mayBlock,

@@ -41,6 +41,8 @@ var xreadgroup = Parsed(Command{
 	Keys:       []KeySpec{{Flags: []string{"RO", "access"}, Keyword: "STREAMS", Begin: 4, Last: -1, Step: 1, Limit: 2}},
 	FindKeys:   findReadKeys,
 	Class:      Log,
+	Traits:     Delivers,
+	Entries:    EntryUse{Depends: OnGroups, Transfer: NoTransfer},
 	stores:     consumerOfRead,
 	Prefetch:   prefetchXReadGroup,
 	Spread:     spreadGroup,

@@ -17,6 +17,7 @@ var xrevrange = Parsed(Command{
 	Arity: -4, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(1, "RO", "access"),
 	Class: Read, ranges: rangesOf(parseXRevRange),
+	Entries: EntryUse{Keeps: keepsAlways},
 }, parseXRevRange, runRange, nil)
 
 func parseXRevRange(args [][]byte) (rangeOptions, error) {

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -25,9 +26,13 @@ var xtrim = Parsed(Command{
 		"pending entries in the trimmed range that XDEL already deleted.",
 	Arguments: []Argument{KeyArgument, {Name: "trim", Type: "block", Args: trimArguments}, refPolicyArgument},
 	Arity:     -4, Flags: Write, Categories: CatWrite | CatStream | CatSlow,
-	Tips:     []string{"nondeterministic_output"},
-	Keys:     OneKey(1, "RW", "delete"),
-	Class:    Log,
+	Tips:  []string{"nondeterministic_output"},
+	Keys:  OneKey(1, "RW", "delete"),
+	Class: Log,
+	Entries: EntryUse{Keeps: func(args [][]byte, s *keyspace.StreamValue) bool {
+		o, _ := parseTrim(args)
+		return keepsNewEntries(s, o.Trim)
+	}},
 	Prefetch: prefetchXTrim,
 }, parseTrim, runXTrim, quietXTrim)
 

@@ -42,13 +42,14 @@ func (d *Dumped) WithRetention(r *Retention) (dump []byte) {
 }
 
 // Fits reports whether the value is a stream without entries that has the same last ID and counters as s,
-// and whose index has no other entries.
-func (d *Dumped) Fits(s *StreamValue) bool {
+// and whose index has no other entries. hasLosses is set if a recovery has dropped entries of s.
+func (d *Dumped) Fits(s *StreamValue, hasLosses bool) bool {
 	if d.index != nil && d.index.Check(s.Stream) != nil {
 		return false
 	}
 	own := d.Stream()
-	return own != nil && own.Len() == 0 && own.LastID() == s.LastID() && own.EntriesAdded() == s.EntriesAdded() && own.MaxDeletedID() == s.MaxDeletedID()
+	return own != nil && own.Len() == 0 && own.LastID() == s.LastID() && own.EntriesAdded() == s.EntriesAdded() &&
+		(hasLosses || own.MaxDeletedID() == s.MaxDeletedID())
 }
 
 // PutDumpedOver is like PutDumped, but the value takes over the entries of the stream in from, for which v.Fits must be true. from

@@ -24,6 +24,9 @@ type filteredField struct{ name, group string }
 // HasRules reports whether a group of the stream has delivery rules.
 func (s *StreamValue) HasRules() bool { return s.rules != nil }
 
+// HasRules reports whether any stream has delivery rules, as of the end of the last command.
+func (st *State) HasRules() bool { return st.sums.ruled > 0 }
+
 // RuleIndex returns the index of a stream that HasRules. It may be called concurrently.
 func (s *StreamValue) RuleIndex() *RuleIndex {
 	x := s.rules

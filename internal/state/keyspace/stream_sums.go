@@ -26,6 +26,7 @@ type StreamSums struct {
 	PackSize int64 // size of the packed entries, including those deleted after packing
 
 	outdated int64 // see State.HasOutdated
+	ruled    int64 // see State.HasRules
 }
 
 // Add adds o to s, or subtracts it if sign is -1.
@@ -40,6 +41,7 @@ func (s *StreamSums) Add(o StreamSums, sign int64) {
 	s.Blocks += sign * o.Blocks
 	s.PackSize += sign * o.PackSize
 	s.outdated += sign * o.outdated
+	s.ruled += sign * o.ruled
 }
 
 // StreamSums returns the tiered storage totals of all streams, as of the end of the last command.
@@ -49,7 +51,7 @@ func (st *State) StreamSums() StreamSums { return st.sums }
 type streamSize struct {
 	sealed, recent, packSize int64
 	packs, blocks            int32
-	grouped, outdated        bool
+	grouped, outdated, ruled bool
 }
 
 func packedSize(p streams.Packed) streamSize {
@@ -59,7 +61,7 @@ func packedSize(p streams.Packed) streamSize {
 func (s *StreamValue) measure() streamSize {
 	size := packedSize(s.Packed())
 	size.sealed, size.recent = s.SealedBytes(), s.RecentBytes()
-	size.grouped, size.outdated = len(s.groups) > 0, s.outdated
+	size.grouped, size.outdated, size.ruled = len(s.groups) > 0, s.outdated, s.HasRules()
 	return size
 }
 
@@ -85,6 +87,9 @@ func (s streamSize) sums() StreamSums {
 	}
 	if s.outdated {
 		sums.outdated = 1
+	}
+	if s.ruled {
+		sums.ruled = 1
 	}
 	return sums
 }
