@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/internal/broken"
+	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
@@ -146,6 +147,28 @@ func (p *Partition) Unblock(r *Request, withError bool, done func(bool)) {
 
 // Waits reports whether a request is still blocked: it has not been served, timed out, canceled or unblocked.
 func (p *Partition) Waits(r *Request) bool { return p.waits.has(r) }
+
+// Awaited reports whether a request is blocked on a key.
+func (p *Partition) Awaited(db int, key []byte) bool {
+	if p.waits.none() {
+		return false
+	}
+	queued, _ := p.waits.queuedFor(blocking.Key{DB: db, Name: string(key)})
+	return queued
+}
+
+// Stepwise is Keyed.Stepwise. It does not wait for the state's lock, and may return true instead.
+func (p *Partition) Stepwise(db int, key []byte) bool {
+	s := &p.state
+	if s.keyed == nil || !s.keyed.AnyStepwise() {
+		return false
+	}
+	if !s.mu.TryRLock() {
+		return true
+	}
+	defer s.mu.RUnlock()
+	return s.keyed.Stepwise(db, key)
+}
 
 // Members returns the nodes with a replica, according to the newest configuration in this replica's log. That configuration may be
 // uncommitted, and may be lost if the leader fails.

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
@@ -48,6 +49,7 @@ const patience = waittest.Patience
 //	BOTH list        pops the next value when there are two, or waits for them
 //	FILL list n      pushes the values 1 to n, for those that wait in POP
 //	HINT list [n]    changes nothing, though it wakes as if it might add a value, or n
+//	HUGE list        is LEN, whose reply is estimated at 600 KB
 //	COLD             reads a file, and halts the replica if that is lost
 //	BOOM             panics
 //	HALF             panics after a change
@@ -188,7 +190,7 @@ func (l *lists) Read(r *replication.Request, now int64, piggybacked bool, out []
 	case "NOTE":
 		r.Caused = "note " + word(r, 1)
 		return wire.AppendSimple(out, "NOTED"), nil, replication.ReadDone
-	case "LEN":
+	case "LEN", "HUGE":
 		return wire.AppendInt(out, int64(len(l.values[word(r, 1)]))), nil, replication.ReadDone
 	case "CALL":
 		l.call()
@@ -218,15 +220,19 @@ func (l *lists) Quiet(r *replication.Request, now int64) bool {
 // popped is the kind of the waiters in POP.
 const popped blocking.Kind = 1
 
-// Wakes reads the state like the real one, so that the race detector sees a call without the lock.
-func (l *lists) Affects(*replication.Request, []blocking.Wake) ([]blocking.Wake, bool) {
-	return nil, true
+func (l *lists) Affects(r *replication.Request, to []blocking.Wake) ([]blocking.Wake, bool) {
+	return l.Wakes(r, to), word(r, 0) == "LAY"
 }
+
+func (l *lists) Stepwise(int, []byte) bool { return false }
+
+func (l *lists) AnyStepwise() bool { return false }
 
 func (l *lists) Signaled() []blocking.Signal { return nil }
 
 func (l *lists) Observes(*replication.Request, []blocking.Wake) bool { return true }
 
+// Wakes reads the state like the real one, so that the race detector sees a call without the lock.
 func (l *lists) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wake {
 	key := blocking.Key{Name: word(r, min(1, len(r.Args)-1))}
 	_ = l.values[key.Name]
@@ -340,7 +346,7 @@ func startOn(t *testing.T, stores *raft.InmemStore, boot uint64, wall func() tim
 		Fatal:  func(err error) { h.fatal <- err },
 		Wall:   wall,
 		Solo:   solo,
-		Knows:  3,
+		Knows:  feature.Sequences,
 		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	})
 	ctx, cancel := context.WithCancel(t.Context())

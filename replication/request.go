@@ -67,6 +67,8 @@ type Request struct {
 	// Holds is set if later requests of the connection must not run before this request's reply, because they may go to other
 	// partitions, and there is no ordering across partitions. It is set together with RouteState.
 	Holds bool
+	// Unpredicted is set if the request may have data for blocked requests that Keyed.Wakes does not report.
+	Unpredicted bool
 	// Followed tells the router that the connection has further commands, so it should avoid Holds.
 	Followed bool
 	// LedOnly tells the router to limit a read that spans all partitions to those that this node leads, if it leads any.

@@ -49,6 +49,10 @@ type Keyed interface {
 	Observes(r *Request, data []blocking.Wake) bool
 	// Has returns how many elements are available to pop at a key.
 	Has(k blocking.Key) blocking.Wake
+	// Stepwise reports whether a request for a key may have to run again although it does not block.
+	Stepwise(db int, key []byte) bool
+	// AnyStepwise reports whether that holds for any key. It is called without the lock.
+	AnyStepwise() bool
 }
 
 // Tenured is a StateMachine whose timeouts restart after an outage.

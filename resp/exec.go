@@ -287,6 +287,7 @@ func (q *queued) Fill(_ replication.Outcome, reply []byte) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.returned.ran(q.command, q.db, q.args, reply)
 	if s.replies.gather(len(reply)) {
 		q.reply = append(q.reply[:0], reply...)
 	}

@@ -193,6 +193,7 @@ type fakeRouter struct {
 	busy     bool // ReadNow accepts nothing
 	onTheWay bool // what Busy returns
 	full     bool
+	accepts  bool // Route accepts sequences, which the test must then answer
 	holding  bool // requests are kept instead of answered
 	held     []*replication.Request
 	waiting  []*replication.Request
@@ -286,7 +287,9 @@ func answer(name string, q *replication.Request) []byte {
 }
 
 func (r *fakeRouter) Route(q *replication.Request) error {
-	if q.Sequence {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if q.Sequence && !r.accepts {
 		return errSyntax{} // the session then submits each command by itself
 	}
 	return nil
@@ -372,6 +375,14 @@ func (r *fakeRouter) endWait(q *replication.Request, reply []byte, cancel bool) 
 		fill(q.To, reply)
 	}
 	return found
+}
+
+func (r *fakeRouter) Retry(q *replication.Request, _ []byte) { r.Submit([]*replication.Request{q}) }
+
+func (r *fakeRouter) Awaited(_ int, key []byte) bool { return string(key) == "awaited" }
+
+func (r *fakeRouter) Stepwise(_ int, key []byte) bool {
+	return bytes.HasPrefix(key, []byte("filtered"))
 }
 
 func (r *fakeRouter) Full() bool {

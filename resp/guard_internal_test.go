@@ -26,6 +26,8 @@ import (
 type batchRouter struct{ Router }
 
 func (batchRouter) Full() bool                       { return false }
+func (batchRouter) Awaited(int, []byte) bool         { return false }
+func (batchRouter) Stepwise(int, []byte) bool        { return false }
 func (batchRouter) Route(*replication.Request) error { return nil }
 
 func (batchRouter) Submit(reqs []*replication.Request) {

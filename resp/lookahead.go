@@ -68,12 +68,14 @@ func (s *Session) hasMoreInput() bool {
 	return s.ahead.count > 0 || s.parser.buffered() > 0 || s.parser.filled
 }
 
-// beginsSequence reports whether to look ahead from a command that may hold back its connection.
+// beginsSequence reports whether to look ahead from a command that may hold back its connection, or
+// follows a read that takes several steps.
 func (s *Session) beginsSequence(cmd *commands.Command, sl *slot) bool {
 	switch {
 	case sl.alone || s.tx != nil || !s.hasMoreInput():
 		return false
-	case cmd.Class == commands.Barrier && !cmd.Has(commands.Stateless):
+	case cmd.NeedsPartition() && s.base.commands+s.fresh.waiting > 0 && s.awaitsSteps(cmd, sl):
+	case !cmd.MayHoldConnection(), cmd.Class == commands.Barrier && !cmd.Has(commands.Stateless):
 		return false
 	case cmd.MayBlock != nil && !cmd.MayBlock(sl.args), cmd.SpansPartitions() && s.ahead.spreads:
 		return false

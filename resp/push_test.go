@@ -3,6 +3,7 @@ package resp_test
 import (
 	"bufio"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 
@@ -16,7 +17,8 @@ import (
 // realCommands returns the commands from the real table that the pub/sub tests need. The fake publish has a different syntax, so the
 // tests use shard channels, and the real PUBLISH is registered as "say".
 func realCommands() (list []*commands.Command) {
-	for _, name := range []string{"hello", "ssubscribe", "sunsubscribe", "spublish", "subscribe", "multi", "exec"} {
+	for name := range strings.FieldsSeq("hello ssubscribe sunsubscribe spublish subscribe multi exec " +
+		"blpop del eval expire rename xack xadd xreadgroup") {
 		list = append(list, commandstest.Table().Lookup([]byte(name)))
 	}
 	say := *commandstest.Table().Lookup([]byte("publish"))

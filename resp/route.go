@@ -40,6 +40,9 @@ func (s *Session) route(sl *slot) {
 		s.refuseRoute(sl, err)
 		return
 	}
+	if s.feedsWaiters(sl) {
+		r.Holds, r.Unpredicted = true, true
+	}
 	if r.Holds {
 		s.wait, sl.final = sl, true
 	}
@@ -66,7 +69,7 @@ func (s *Session) buildRequest(sl *slot, args [][]byte) *replication.Request {
 	cmd, r := sl.command, &sl.req
 	r.Op, r.Args, r.Keys, r.DB, r.Proto, r.To = cmd, args, &sl.keys, s.info.db, s.info.proto, sl
 	if cmd.Scripts {
-		r.Note = s.scriptNote()
+		r.Note, r.Unpredicted = s.scriptNote(), true
 	} else if cmd.Has(commands.UsesFieldsets) {
 		r.Note = s.fieldsets.Note(sl.args)
 	}
@@ -94,7 +97,8 @@ func prepared(node commands.Node, cmd *commands.Command, args [][]byte) ([][]byt
 // submit adds a request to those submitted when the pass ends. If it runs a script and an earlier command such as PUBLISH has not
 // run yet, it waits for that command and blocks later ones, so that a connection's messages are published in command order.
 func (s *Session) submit(sl *slot, scripts bool) {
-	if sl.mustAwaitEarlier() || scripts && s.deferred != nil || !sl.followsLoads() {
+	follows := s.followsLateEffects(sl, scripts)
+	if sl.mustAwaitEarlier() || !follows || scripts && s.deferred != nil || !sl.followsLoads() {
 		sl.state, s.wait = slotHeld, sl
 		return
 	}

@@ -48,6 +48,7 @@ func (m member) Fill(o replication.Outcome, reply []byte) {
 	if o == replication.Dropped {
 		s.replies.abort()
 	}
+	s.returned.ran(m.command, m.req.DB, m.args, reply)
 	s.replies.noteSize(len(reply))
 	if m.req.Step.Has(replication.Begins) {
 		s.replies.beginUnit()

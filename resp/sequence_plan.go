@@ -173,7 +173,7 @@ func (p *sequencePlan) stepOf(sl *slot) (step replication.Step, ok bool) {
 	case cmd.Class == commands.Log && canStop: // even without BLOCK, a group's read can take several log entries
 		return step | replication.Stops, true
 	}
-	return step | replication.Detaches, true
+	return step | replication.Detaches, !p.session.mayTakeSteps(sl)
 }
 
 // addTransaction adds the commands between MULTI and EXEC.

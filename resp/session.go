@@ -50,6 +50,7 @@ type Session struct {
 	now      time.Time
 	// catalogVersion is Request.CatalogVersion of the latest request; see unresolved.go.
 	catalogVersion uint64
+	late           lateEffects
 	// fresh holds the reply slots of newly parsed requests that are not in replies yet. reqs holds their requests for the router.
 	fresh freshSlots
 	reqs  []*replication.Request
@@ -101,6 +102,7 @@ type Session struct {
 	// mu protects all fields below. Only the session's goroutine writes pubsub and info, so it may read them without the lock.
 	mu       sync.Mutex
 	replies  replyQueue
+	returned returnedAdds
 	watches  watchSet
 	pubsub   subscriptions
 	notified bool // the session's goroutine has already been notified that there is work

@@ -78,10 +78,13 @@ func (sl *slot) Fill(o replication.Outcome, reply []byte) {
 	case len(reply) > 0 && reply[0] == '-' && !sl.begun:
 		if sl.returns(reply) {
 			sl.state, sl.final, sl.reply = slotReturned, true, bytes.Clone(reply)
+			s.returned.add(sl)
 			s.unlockAndNotify()
 			return
 		}
 		s.countError(sl, reply)
+	case len(s.returned) > 0 && sl != s.replies.slots.head:
+		s.returned.ran(sl.command, sl.req.DB, sl.args, reply)
 	}
 	s.replies.fill(sl, reply)
 	s.unlockAndNotify()

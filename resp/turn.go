@@ -77,7 +77,7 @@ func (s *Session) collect() (parked *slot) {
 }
 
 // serveParked runs a command that was waiting for all earlier commands to finish. Its reply may come later, from another goroutine.
-// It returns false if the command must also wait for a pause that has begun meanwhile.
+// It returns false if the command must also wait for a pause that has begun meanwhile, or for the outcome of later requests.
 func (s *Session) serveParked(sl *slot) bool {
 	paused := false
 	if sl.state == slotHeld { // no other goroutine has the slot
@@ -91,6 +91,12 @@ func (s *Session) serveParked(sl *slot) bool {
 	s.pool.laps.Stop()
 	s.mu.Lock()
 	state, reason := sl.state, sl.reply
+	if state == slotReturned && sl.mayBeOvertaken() {
+		s.mu.Unlock()
+		s.catalogVersion = noCatalog // so that no further request is submitted
+		return false
+	}
+	overtaken := state == slotReturned && s.returned.remove(sl)
 	sl.state, sl.reply = slotWaiting, sl.reply[:0]
 	s.mu.Unlock()
 	switch err := sl.command.CheckAlteredLimits(s.server.node, sl.req.DB, sl.args); {
@@ -98,6 +104,8 @@ func (s *Session) serveParked(sl *slot) bool {
 		sl.Fill(replication.Dropped, nil)
 	case err != nil:
 		sl.Fill(replication.NotRun, commands.AppendError(nil, err))
+	case overtaken:
+		sl.Fill(replication.NotRun, commands.AppendError(nil, errOvertaken))
 	case state == slotReturned:
 		sl.retry(reason)
 	case state == slotHeld:

@@ -8,7 +8,7 @@ import (
 )
 
 // A router caches the definitions of topics. A request that was routed with an outdated cache returns to its session without having
-// run. The session keeps the order of its requests by two rules:
+// run. The session keeps the order of its requests by two rules, and a third in overtaken.go:
 //
 //   - It retries a request only when all earlier ones are answered.
 //   - After the cache has changed, it submits nothing until all earlier requests are answered, because they may yet return.

@@ -107,7 +107,7 @@ func TestTransactionsShareSyncsWithoutRaisingTheLevel(t *testing.T) {
 }
 
 func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
-	const entries = 60_000
+	const entries, read = 60_000, "XREADGROUP GROUP g c STREAMS s >"
 	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
 		for _, create := range []string{"PING", "XQ.TOPIC s SHARDS 1"} {
 			must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *servertest.Client) {
@@ -116,14 +116,30 @@ func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
 					c.Exchange(t, slices.Repeat([]string{"XADD s * f v"}, 1000)...)
 				}
 				c.Must(t, "XGROUP SETID s g 0")
-				replies := c.Exchange(t, servertest.LinesOf("MULTI; XADD s * f wanted; EXEC; XREADGROUP GROUP g c STREAMS s >; XADD s * f v")...)
+				replies := c.Exchange(t, servertest.LinesOf("MULTI; XADD s * f wanted; EXEC; "+read+"; XADD s * f v")...)
 				if !strings.Contains(fmt.Sprint(replies[3]), "wanted") {
 					t.Errorf("level %d, %s: got %v, want the entry", level, create, replies[3])
 				}
 				wantReply(t, c.Must(t, "XLEN s"), fmt.Sprint(entries+2))
+
+				c.Must(t, "XGROUP SETID s g 0")
+				replies = c.Exchange(t, read, "XADD s * f wanted later 1", read, "XTRIM s MAXLEN 0")
+				first, second := fmt.Sprint(replies[0]), fmt.Sprint(replies[2])
+				if !strings.Contains(first, "wanted") || strings.Contains(first, "later") || !strings.Contains(second, "later") {
+					t.Errorf("level %d, %s: a command has overtaken the read: %v", level, create, replies)
+				}
 			}))
 		}
 	}
+}
+
+func TestFilteredReadsShareTheirRounds(t *testing.T) {
+	p := start(t, newDisk())
+	c := dial(t, p)
+	c.Exchange(t, "XGROUP CREATE s g 0 MKSTREAM", "XQ.SET s GROUP g FILTER f wanted")
+	c.Exchange(t, slices.Repeat([]string{"XADD s * f v", "XADD s * f wanted"}, 2*pipelineUnits)...)
+	wantSharedRounds(t, c, p, "XREADGROUP GROUP g c COUNT 1 STREAMS s >")
+	wantSharedRounds(t, c, p, "XREADGROUP GROUP g c COUNT 1 STREAMS s >; XACK s g 1-1; INCR n")
 }
 
 func TestNothingRunsBeforeABlockedCommandIsAnswered(t *testing.T) {
@@ -465,4 +481,52 @@ func TestBlockedReadIsServedBetweenPlainCommands(t *testing.T) {
 	}
 	blockOn(t, p, slices.Repeat([]string{"XREAD BLOCK 0 STREAMS s $"}, 20)...)
 	wantSharedRounds(t, c, p, "EVAL return(redis.call('xadd',KEYS[1],'*','f','v')) 1 s")
+}
+
+// wantWaiterServedFirst checks that plain commands do not take the data of a client on the same node.
+func wantWaiterServedFirst(t *testing.T, p *process, waiter, c *servertest.Client) {
+	t.Helper()
+	const readGroup, entry = "XREADGROUP GROUP g w BLOCK 0 STREAMS {k}s >", "[[{k}s [[1-1 [f v]]]]]"
+	const noGroup = "NOGROUP No such key '{k}s' or consumer group 'g' in XREADGROUP with GROUP option"
+	for _, row := range []struct{ blocked, pipeline, served string }{
+		{"BLPOP k 0", "RPUSH k a; DEL k", "[k a]"},
+		{"BLPOP k 0", "RENAME {k}list k; LPOP k", "[k a]"},
+		{"BLPOP k 0", "COPY {k}list k; DEL k", "[k a]"},
+		{"BLPOP k 0", "LMOVE {k}list k LEFT LEFT; LPOP k", "[k a]"},
+		{"BLPOP k 0", "SORT {k}list ALPHA STORE k; LPOP k", "[k a]"},
+		{"BLPOP k 0", "SELECT 1; RPUSH k a; MOVE k 0; SELECT 0; LPOP k", "[k a]"},
+		{"BLPOP k 0", "EVAL return(redis.call('rpush',KEYS[1],'a')) 1 k; LPOP k", "[k a]"},
+		{"BLPOP k 0", "EVAL return(redis.call('rpush','k','a')) 1 {k}list; MULTI; DEL k; EXEC", "[k a]"},
+		{"BZPOPMIN k 0", "ZUNIONSTORE k 1 {k}set; DEL k", "[k a 1]"},
+		{"BZPOPMIN k 0", "ZINCRBY k 1 a; ZREM k a", "[k a 1]"},
+		{readGroup, "XADD {k}s 1-1 f v; XDEL {k}s 1-1", entry},
+		{readGroup, "DEL {k}s; XGROUP CREATE {k}s g 0 MKSTREAM", noGroup},
+		{readGroup, "XGROUP DESTROY {k}s g; XGROUP CREATE {k}s g 0", noGroup},
+	} {
+		c.Exchange(t, "DEL k {k}s {k}list", "RPUSH {k}list a", "ZADD {k}set 1 a", "XGROUP CREATE {k}s g 0 MKSTREAM")
+		must.OK(t, waiter.SendLines(row.blocked))
+		p.blocked(t, 1)
+		must.OK(t, firstError(c.Exchange(t, servertest.LinesOf(row.pipeline)...)))
+		c.Exchange(t, "RPUSH k too-late", "DEL k", "ZADD k 1 too-late", "XADD {k}s 2-1 too late")
+		if got := fmt.Sprint(next(t, waiter)); got != row.served {
+			t.Errorf("%s: the blocked client got %s, want %s", row.pipeline, got, row.served)
+		}
+	}
+}
+
+func TestPlainPipelineDoesNotOvertakeABlockedClient(t *testing.T) {
+	p := start(t, newDisk(), servertest.InPartitions(3))
+	c := dial(t, p)
+	wantWaiterServedFirst(t, p, dial(t, p), c)
+	c.Must(t, "DEL k")
+	blockOn(t, p, slices.Repeat([]string{"BZPOPMIN k 0"}, 50)...)
+	wantSharedRounds(t, c, p, "EVAL return(redis.call('zadd',KEYS[1],0,'marker')) 1 k")
+}
+
+func TestForwardedPipelineDoesNotOvertakeABlockedClient(t *testing.T) {
+	t.Parallel()
+	tr := apart(t)
+	for i, n := range tr.nodes {
+		wantWaiterServedFirst(t, n, tr.dial(i), tr.dial(i))
+	}
 }

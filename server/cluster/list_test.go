@@ -35,6 +35,10 @@ func (l *list) Affects(*replication.Request, []blocking.Wake) ([]blocking.Wake, 
 	return nil, true
 }
 
+func (l *list) Stepwise(int, []byte) bool { return false }
+
+func (l *list) AnyStepwise() bool { return false }
+
 func (l *list) Signaled() []blocking.Signal { return nil }
 
 func (l *list) Observes(*replication.Request, []blocking.Wake) bool { return false }

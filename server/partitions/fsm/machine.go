@@ -200,6 +200,10 @@ func (m Machine) Observes(r *replication.Request, data []blocking.Wake) bool {
 	return m.Commands.Observes(commandOf(r), data)
 }
 
+func (m Machine) Stepwise(db int, key []byte) bool { return m.Commands.Stepwise(db, key) }
+
+func (m Machine) AnyStepwise() bool { return m.Commands.AnyStepwise() }
+
 func (m Machine) Has(k blocking.Key) blocking.Wake { return m.Commands.Has(k) }
 
 func (m Machine) Read(r *replication.Request, timeMs int64, riding bool, out []byte) ([]byte, *blocking.Wait, replication.ReadOutcome) {

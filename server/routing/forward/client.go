@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -215,6 +216,22 @@ func (cl *Client) Waits(r *replication.Request) bool {
 	c := cl.waiters[r]
 	return c != nil && c.waits && !r.Abandoned()
 }
+
+// Awaited implements routing.Partition.
+func (cl *Client) Awaited(db int, key []byte) bool {
+	isKey := func(arg []byte) bool { return bytes.Equal(arg, key) }
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for r, c := range cl.waiters {
+		if c.waits && r.DB == db && slices.ContainsFunc(r.Args, isKey) {
+			return true
+		}
+	}
+	return false
+}
+
+// Stepwise implements routing.Partition. This node does not know the groups.
+func (cl *Client) Stepwise(int, []byte) bool { return true }
 
 // ReturnWaiters implements routing.Partition. Each request is returned once the server has cancelled it.
 func (cl *Client) ReturnWaiters() {

@@ -247,6 +247,14 @@ func (r *Router) Waits(q *replication.Request) bool {
 	return r.Router.Waits(q)
 }
 
+// Stepwise implements resp.Router. All shards of a topic have the same groups.
+func (r *Router) Stepwise(db int, key []byte) bool {
+	if t := r.catalog.current.Load().topics[name{db, string(key)}]; t != nil {
+		key = t.keys[0]
+	}
+	return r.Router.Stepwise(db, key)
+}
+
 // Surplus implements routing.Router.
 func (r *Router) Surplus() int {
 	n := r.Router.Surplus()
