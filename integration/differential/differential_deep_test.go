@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"strings"
 
@@ -20,6 +21,7 @@ const (
 	deepSender = iota
 	deepFeeder
 	deepSubscriber
+	deepWaiters // the first of them
 )
 
 // partitioning is whether transactions must stay within a hash tag.
@@ -72,6 +74,7 @@ type deepPipeline struct {
 	turn
 	proto wire.Proto
 	feeds map[int]string // by the index of a command that may block indefinitely
+	deepVariant
 }
 
 // deepDrawing builds a deepPipeline.
@@ -86,6 +89,7 @@ func drawDeep(r *rand.Rand, p partitioning) *deepPipeline {
 	d := &deepDrawing{r: r, tag: node.OneOf(r, deepTags...), partitioning: p}
 	d.proto = node.OneOf(r, wire.RESP2, wire.RESP3)
 	d.feeds = map[int]string{}
+	d.deepVariant = drawVariant(r, d.tag)
 	wanders := r.IntN(2) == 0
 	for range 1 + r.IntN(deepUnits) {
 		if wanders && r.IntN(3) == 0 {
@@ -113,7 +117,11 @@ func (d *deepDrawing) add(line string) {
 
 func (d *deepDrawing) addUnit() {
 	switch n := d.r.IntN(20); {
-	case n < 9:
+	case len(d.units) > 0 && d.r.IntN(2) == 0:
+		for line := range strings.SplitSeq(node.OneOf(d.r, d.units...), ";") {
+			d.add(line)
+		}
+	case n < 9, d.neverBlocks && n >= 11 && n < 15:
 		d.add(node.OneOf(d.r, deepPlain...))
 	case n < 11:
 		d.add(node.OneOf(d.r, "DBSIZE", "DBSIZE", "SELECT 0", "SELECT 1", "MGET {a}n {b}n {c}n", "NOSUCH"))
@@ -206,12 +214,17 @@ func firstDiff(got, want []string) string {
 // state at the end and whenever a command is blocked. blocks reports whether the command with an
 // index is blocked, and is called with the lines of all earlier commands.
 func (s *diffServer) playDeep(d *deepPipeline, blocks func(int, []string) (bool, error)) (lines []string, err error) {
-	if err := s.prepareDeep(d.proto); err != nil {
+	if err := s.prepareDeep(d); err != nil {
 		return nil, err
 	}
 	sender := s.conns[deepSender]
 	if err := s.write(sender, d.turn); err != nil {
 		return nil, err
+	}
+	if d.halfCloses && s.isMillrace {
+		if err := sender.Conn.(*net.TCPConn).CloseWrite(); err != nil {
+			return nil, err
+		}
 	}
 	for i, u := range d.cmds {
 		waits := false
@@ -235,20 +248,26 @@ func (s *diffServer) playDeep(d *deepPipeline, blocks func(int, []string) (bool,
 		if err != nil {
 			return lines, fmt.Errorf("command %d %q: %w", i, u.args, err)
 		}
-		lines = append(lines, fmt.Sprintf("command %d %q: %v", i, u.args, f))
+		lines = append(lines, fmt.Sprintf("command %d %q: %v", i, u.args, abridged(f)))
 	}
-	return s.withDeepState(lines)
+	if lines, err = s.withDeepState(lines); err != nil {
+		return lines, err
+	}
+	return s.withWaiters(lines, d.deepVariant)
 }
 
-func (s *diffServer) prepareDeep(proto wire.Proto) error {
-	if err := s.reset([]wire.Proto{proto, wire.RESP2, wire.RESP2}); err != nil {
+func (s *diffServer) prepareDeep(d *deepPipeline) error {
+	others := slices.Repeat([]wire.Proto{wire.RESP2}, deepWaiters-1+len(d.waiters))
+	if err := s.reset(append([]wire.Proto{d.proto}, others...)); err != nil {
 		return err
 	}
-	if _, err := s.conns[deepFeeder].withReplies(nil, forEachTag(deepSetup)); err != nil {
+	if _, err := s.conns[deepFeeder].withReplies(nil, forEachTag(slices.Concat(deepSetup, d.setup))); err != nil {
 		return err
 	}
-	_, err := s.conns[deepSubscriber].Ask("SUBSCRIBE", "news")
-	return err
+	if _, err := s.conns[deepSubscriber].Ask("SUBSCRIBE", "news"); err != nil {
+		return err
+	}
+	return s.beginVariant(d.deepVariant)
 }
 
 // senderBlocks waits until the sender has a reply, or the server reports a blocked client.
@@ -309,7 +328,7 @@ func (d *diffConn) withReplies(lines, commands []string) ([]string, error) {
 		if err != nil {
 			return lines, fmt.Errorf("%s: %w", c, err)
 		}
-		lines = append(lines, fmt.Sprintf("another connection, %s: %v", c, f))
+		lines = append(lines, fmt.Sprintf("another connection, %.100s: %v", c, f))
 	}
 	return lines, nil
 }

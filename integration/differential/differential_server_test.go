@@ -20,6 +20,8 @@ type diffServer struct {
 	control *diffConn
 	protos  []wire.Proto
 	conns   []*diffConn
+
+	isMillrace bool
 }
 
 func newDiffServer(addr string) (*diffServer, error) {

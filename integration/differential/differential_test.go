@@ -110,6 +110,7 @@ func newServerPair(t *testing.T, redis, millrace string) *serverPair {
 	if err != nil {
 		t.Fatal(err)
 	}
+	d.ours.isMillrace = true
 	if !d.theirs.target.Old() {
 		suite.Missing(t, "redis-server is not 7.0, which the rules for differences are made for")
 	}

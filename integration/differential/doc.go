@@ -3,7 +3,9 @@
 //
 // The differential test sends deep pipelines that mix transactions, blocking commands and plain
 // commands, on one partition and on three (differential_deep_test.go). Whenever a command blocks,
-// other connections compare the keys and the published messages, and then feed that command.
+// other connections compare the keys and the published messages, and then feed that command. Some pipelines
+// also have large replies under a small output limit, clients that are blocked on their keys, or a
+// half-close (differential_variants_test.go).
 //
 // # What the differential test does not compare
 //
@@ -16,7 +18,7 @@
 //     the arguments that SCAN rejects, the keys that a blocked pop checks when it is woken;
 //   - messages that a connection publishes to itself, which follow the reply since 7.4.
 //
-// While a client is blocked, other clients' commands are sent one at a time, because in Millrace a blocked reader sees the state after a whole log
+// Outside deep pipelines, while a client is blocked, other clients' commands are sent one at a time, because in Millrace a blocked reader sees the state after a whole log
 // entry, not after each command in it.
 //
 // # Manual mutation tests
