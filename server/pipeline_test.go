@@ -107,7 +107,7 @@ func TestTransactionsShareSyncsWithoutRaisingTheLevel(t *testing.T) {
 }
 
 func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
-	const entries, read = 60_000, "XREADGROUP GROUP g c STREAMS s >"
+	const entries, read = 140_000, "XREADGROUP GROUP g c STREAMS s >"
 	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
 		for _, create := range []string{"PING", "XQ.TOPIC s SHARDS 1"} {
 			must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *servertest.Client) {
@@ -122,8 +122,7 @@ func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
 				}
 				wantReply(t, c.Must(t, "XLEN s"), fmt.Sprint(entries+2))
 
-				c.Must(t, "XGROUP SETID s g 0")
-				replies = c.Exchange(t, read, "XADD s * f wanted later 1", read, "XTRIM s MAXLEN 0")
+				replies = c.Exchange(t, "XGROUP SETID s g 0", read, "XADD s * f wanted later 1", read, "XTRIM s MAXLEN 0")[1:]
 				first, second := fmt.Sprint(replies[0]), fmt.Sprint(replies[2])
 				if !strings.Contains(first, "wanted") || strings.Contains(first, "later") || !strings.Contains(second, "later") {
 					t.Errorf("level %d, %s: a command has overtaken the read: %v", level, create, replies)
