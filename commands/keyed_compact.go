@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
@@ -117,6 +118,9 @@ func compact(c *Call, name []byte, s *keyspace.StreamValue, step *keyed.Step) (n
 	if len(deleted) > 0 {
 		streams.DropAll(s.Stream, deleted)
 		noteTrimmed(c, name)
+	}
+	if c.Level >= feature.GoneTombstones && s.MaxDeletedID().Less(step.LastTombstone) {
+		s.SetMaxDeletedID(step.LastTombstone) // a reader below that ID may have missed a deletion
 	}
 	return next
 }

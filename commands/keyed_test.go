@@ -182,6 +182,20 @@ var compactionStories = map[string]string{
 		PASS 600
 		XLEN jobs => 2
 		XINFO STREAM jobs => "max-deleted-entry-id", "0-0"`,
+	"a deleted tombstone is recorded, and the lag stays known": `
+		XGROUP DESTROY jobs g
+		XADD jobs 1 k a
+		XADD jobs 2 k b
+		XADD jobs 3 k b deleted 1
+		XADD jobs 4 k c
+		XADD jobs 5 k c
+		PASS 1000
+		XINFO STREAM jobs => "max-deleted-entry-id", "0-0"
+		PASS 6000
+		PASS 6000
+		XINFO STREAM jobs => "max-deleted-entry-id", "3-0"
+		XGROUP CREATE jobs late 0
+		XINFO GROUPS jobs => "lag", 2`,
 	"a group misses no entry": `
 		XADD jobs 1 k a
 		XADD jobs 2 k a
@@ -316,6 +330,17 @@ func TestRetentionOfACompactedStreamReplaysAsBefore(t *testing.T) {
 		ALL c
 		XACK jobs g 2
 		XLEN jobs => 1`)
+}
+
+func TestCompactionOfATombstoneReplaysAsBefore(t *testing.T) {
+	queueWith(t, feature.GoneTombstones-1, "", "").expect(t, `
+		XGROUP DESTROY jobs g
+		XQ.SET jobs COMPACTBY k COMPACTAFTER 0 TOMBSTONE deleted
+		XADD jobs 1 k a deleted 1
+		~
+		~
+		XLEN jobs => 0
+		XINFO STREAM jobs => "max-deleted-entry-id", "0-0"`)
 }
 
 func playKeyedStories(t *testing.T, settings string, stories map[string]string) {

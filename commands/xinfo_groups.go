@@ -63,13 +63,21 @@ func appendGroupCounters(c *Call, s *keyspace.StreamValue, g *groups.Group) {
 		lag, known = int64(shownLag(c, s, g).Entries), true
 		read = int64(s.EntriesAdded()) - lag
 	}
-	if !known && g.Policy().Queue() && !c.BelowLevel(feature.QueueBacklog) { // an autoscaler would take null for 0
+	if !known && alwaysShowsLag(c, s, g) {
 		lag, known = int64(shownLag(c, s, g).Entries), true
 	}
 	appendField(c, "entries-read")
 	appendKnown(c, read, read >= 0)
 	appendField(c, "lag")
 	appendKnown(c, lag, known)
+}
+
+// alwaysShowsLag reports whether a group has a lag even after deletions. An autoscaler would take null for 0.
+func alwaysShowsLag(c *Call, s *keyspace.StreamValue, g *groups.Group) bool {
+	if g.Policy().Queue() && !c.BelowLevel(feature.QueueBacklog) {
+		return true
+	}
+	return s.Index() != nil && s.Index().Compacts && !c.BelowLevel(feature.GoneTombstones)
 }
 
 func appendKnown(c *Call, n int64, known bool) {

@@ -110,6 +110,7 @@ const (
 	LostJobs         = 7 // Groups work around their pending entries that are declared lost, and such entries can be dropped.
 
 	ScheduleOnce     = 8 // XQ.SCHEDULE has ONCE.
+	GoneTombstones   = 8 // Compacting a tombstone raises max-deleted-entry-id, and XINFO GROUPS always reports a compacted stream's lag.
 	RetentionInOrder = 8 // On a compacted stream, ACKED retention stops at the first entry that a group needs.
 	ReceivedJobs     = 8 // In a script, XQ.JOB with ORNEW does not report a job as waiting if another group has received it.
 )

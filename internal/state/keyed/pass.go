@@ -72,6 +72,8 @@ type Step struct {
 	Need func(streams.ID) (need Need, group string)
 	// NeedCost is what a call of Need adds to the cost of an entry.
 	NeedCost int
+	// LastTombstone is set by Compact: the last of its results that was a tombstone, and its key's latest entry.
+	LastTombstone streams.ID
 
 	blockEnd streams.ID // of the last cold block that was charged
 }
@@ -161,6 +163,9 @@ func (x *Index) Compact(st *Step) (deleted []streams.ID, next int64) {
 		st.chargeBlock(e.id)
 		x.ledger.remove(at)
 		deleted = append(deleted, e.id)
+		if e.state == ripe {
+			st.LastTombstone = e.id
+		}
 		return true
 	})
 	return deleted, next
