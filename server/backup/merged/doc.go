@@ -1,5 +1,5 @@
 // Package merged collects the definition and the shards of each topic from the partitions of a backup, and presents them as one stream.
-// It also reduces a work queue to a plain consumer group with one position.
+// It also reduces a work queue to a plain consumer group with one position, and omits the entries that would revive a deleted key.
 //
 // Invariants:
 //

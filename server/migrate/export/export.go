@@ -79,7 +79,7 @@ func (l Loss) String() string {
 		lostRecords:         "work queues that lose their job history, results, errors and progress",
 		lostLookahead:       "entries delivered out of order, acknowledged or not, that a consumer group will deliver again",
 		lostParked:          "parked jobs, which become ordinary pending entries",
-		lostDeletedKeys:     "replaced entries whose key was deleted by XDEL or a trim, and gets a value again in an import (export after compaction)",
+		lostDeletedKeys:     "replaced entries whose key was deleted by XDEL or a trim, and would otherwise get a value again",
 		lostScheduled:       "scheduled entries",
 		lostProducers:       "streams that lose idempotent producer IDs",
 		lostRelease:         fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
@@ -119,7 +119,6 @@ type format interface {
 
 // stream is a plainStream or a flatTopic, without its entries.
 type stream interface {
-	Len() uint64
 	EntriesAdded() uint64
 	LastID() streams.ID
 	MaxDeletedID() streams.ID

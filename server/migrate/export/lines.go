@@ -4,14 +4,13 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"iter"
 	"math"
-	"slices"
 	"strconv"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -83,7 +82,7 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 		for name, repeated := range plain.repeated {
 			l.countExpiring(of.groups[name], repeated)
 		}
-		l.stream(plain, of, l.countOrphans(entriesOf(s), s))
+		l.stream(plain, of, l.entriesOfStream(s))
 	}
 	_, err := l.to.Write(nil)
 	return err
@@ -95,14 +94,14 @@ func (l *lines) topic(t *flatTopic) error {
 	for _, g := range t.groups {
 		l.countExpiring(of.groups[g.Name], g.Repeated)
 	}
-	l.stream(t, of, l.countOrphans(t.Entries, slices.Collect(t.Shards)...))
+	l.stream(t, of, l.entriesOfTopic(t))
 	_, err := l.to.Write(nil)
 	return err
 }
 
-func (l *lines) stream(s stream, of settings, entries iter.Seq2[streams.ID, [][]byte]) {
-	l.write("stream", member{"length", s.Len()}, member{"last_id", s.LastID()}, options(of.retention))
-	for id, fields := range entries {
+func (l *lines) stream(s stream, of settings, entries entryList) {
+	l.write("stream", member{"length", entries.length}, member{"last_id", s.LastID()}, maxDeleted(s, of), options(of.retention))
+	for id, fields := range entries.all {
 		l.write("entry", member{"id", id}, member{"fields", fields})
 	}
 	s.EachGroup(func(name string, g *groups.Group) bool {
@@ -159,6 +158,15 @@ func options(words []string) member {
 		return member{}
 	}
 	return member{"settings", words}
+}
+
+// maxDeleted returns the member by which the readers of a compacted stream detect missed deletions.
+// Other streams lack it, because version 0.7.0 rejects it.
+func maxDeleted(s stream, of settings) member {
+	if _, compacted := queueopts.Get(of.retention, "COMPACTBY"); !compacted || s.MaxDeletedID().IsZero() {
+		return member{}
+	}
+	return member{"max_deleted_id", s.MaxDeletedID()}
 }
 
 // pause returns the members for a pause. One without an end has no time, which jq would round.

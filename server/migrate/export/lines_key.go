@@ -237,8 +237,13 @@ func (s *partialStream) complete() (*rdb.Stream, error) {
 				h.Key, *h.Length, len(s.ids)))
 		case h.LastID.Less(out.LastID):
 			return nil, atLine(h.number, fmt.Errorf(`stream %.100q has the entry %v, which is after its "last_id"`, h.Key, out.LastID))
+		case h.MaxDeletedID != nil && h.LastID.Less(h.MaxDeletedID.ID):
+			return nil, atLine(h.number, fmt.Errorf(`stream %.100q has a "max_deleted_id" after its "last_id"`, h.Key))
 		}
 		out.LastID = h.LastID.ID
+		if h.MaxDeletedID != nil {
+			out.MaxDeletedID = h.MaxDeletedID.ID
+		}
 	}
 	for i := range out.Groups {
 		g := &out.Groups[i]

@@ -165,6 +165,7 @@ type line struct {
 	PausedUntil                          nonNegative `json:"paused_until"`
 	ID                                   *entryID
 	LastID                               *entryID `json:"last_id"`
+	MaxDeletedID                         *entryID `json:"max_deleted_id"`
 	LastDeliveredID                      *entryID `json:"last_delivered_id"`
 }
 

@@ -39,7 +39,7 @@ func (f *redisFile) key(database int, k *keyspace.Key) error {
 	if s, err := k.Stream(); err == nil {
 		plain := f.withoutQueues(s)
 		f.loseSettings(database, k.Name(), plain, settingsOf(s, f.now))
-		return f.file.Stream(database, []byte(k.Name()), k.Deadline(), f.stream(plain), entriesOf(s))
+		return f.file.Stream(database, []byte(k.Name()), k.Deadline(), f.stream(plain), f.entriesOfStream(s).all)
 	}
 	if h, err := k.Hash(); err == nil && h.FirstDeadline() != 0 && f.version < rdb.For74 {
 		f.Losses[lostFieldDeadlines]++
@@ -49,7 +49,7 @@ func (f *redisFile) key(database int, k *keyspace.Key) error {
 
 func (f *redisFile) topic(t *flatTopic) error {
 	f.loseSettings(t.Database, t.Name, t, settingsIn(t.Config))
-	return f.file.Stream(t.Database, []byte(t.Name), 0, f.stream(t), t.Entries)
+	return f.file.Stream(t.Database, []byte(t.Name), 0, f.stream(t), f.entriesOfTopic(t).all)
 }
 
 func (f *redisFile) close() error {

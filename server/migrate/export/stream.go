@@ -44,16 +44,20 @@ func (w *Writer) loseJobState(s *keyspace.StreamValue) {
 	})
 }
 
-// countOrphans passes on the entries of a stream or of its shards, and counts those that only the
-// index by key keeps from being the latest.
-func (r *Report) countOrphans(entries iter.Seq2[streams.ID, [][]byte], shards ...*keyspace.StreamValue) iter.Seq2[streams.ID, [][]byte] {
-	shards = slices.DeleteFunc(shards, func(s *keyspace.StreamValue) bool { return !s.HasReplaced() })
-	return func(yield func(streams.ID, [][]byte) bool) {
-		entries(func(id streams.ID, fields [][]byte) bool {
-			if slices.ContainsFunc(shards, func(s *keyspace.StreamValue) bool { return s.Index().Orphaned(id, fields) }) {
-				r.Losses[lostDeletedKeys]++
-			}
-			return yield(id, fields)
-		})
-	}
+// entryList is the entries that are exported of a stream.
+type entryList struct {
+	all    iter.Seq2[streams.ID, [][]byte]
+	length uint64
+}
+
+func (r *Report) entriesOfStream(s *keyspace.StreamValue) entryList {
+	kept, omitted := merged.WithoutOrphans(entriesOf(s), s)
+	r.Losses[lostDeletedKeys] += int(omitted)
+	return entryList{kept, s.Len() - omitted}
+}
+
+func (r *Report) entriesOfTopic(t *flatTopic) entryList {
+	kept, omitted := merged.WithoutOrphans(t.Entries, slices.Collect(t.Shards)...)
+	r.Losses[lostDeletedKeys] += int(omitted)
+	return entryList{kept, t.Len() - omitted}
 }

@@ -132,14 +132,25 @@ func TestLinesKeepQueueSettings(t *testing.T) {
 	}
 }
 
-func TestExportCountsReplacedEntriesOfDeletedKeys(t *testing.T) {
+func TestExportOmitsAndCountsReplacedEntriesOfDeletedKeys(t *testing.T) {
 	n := newNode(t)
 	n.run(`XQ.SET feed COMPACTBY k TOMBSTONE gone; XADD feed 1 k a; XADD feed 2 k a; XADD feed 3 k a; XDEL feed 3;
-		XADD feed 4 k b; XADD feed 5 k b; XADD feed 6 k c; XADD feed 7 k c gone 1; XADD feed 8 other field`)
-	w := export.NewWriter(io.Discard, export.Options{Match: "*"}, now)
+		XADD feed 4 k b; XADD feed 5 k b; XADD feed 6 k c; XADD feed 7 k c gone 1; XADD feed 8 other field;
+		XADD feed 9 k d gone 1; XADD feed 10 k d; XDEL feed 10`)
+	var file strings.Builder
+	w := export.NewWriter(&file, export.Options{Match: "*"}, now)
 	must.OK(t, w.Partition(n.machine.State().View()))
 	must.OK(t, w.Close())
 	if lost := w.Lost(); len(lost) != 1 || !regexp.MustCompile(`^replaced entries.*: 2$`).MatchString(lost[0]) {
 		t.Errorf("lost %q", lost)
+	}
+	golden := string(must.Get(os.ReadFile("testdata/compacted.jsonl"))(t))
+	if file.String() != golden {
+		t.Errorf("the export differs from the golden file:\n%s", &file)
+	}
+	to := newNode(t)
+	must.OK(t, to.load(golden))
+	if again, _ := to.lines(); again != golden {
+		t.Errorf("after an import, the export is:\n%s", again)
 	}
 }

@@ -162,8 +162,9 @@ type topicCopy struct {
 	// handlers own it too.
 	extents []extent
 
-	renumbered bool  // the entries have got new IDs
-	rejected   error // group settings that the node has rejected
+	renumbered bool   // the entries have got new IDs
+	omitted    uint64 // entries that would have revived a deleted key
+	rejected   error  // group settings that the node has rejected
 }
 
 // stagedShard holds the arguments of a shard's XQ.RESTORE.
@@ -309,7 +310,7 @@ func (c *topicCopy) describe(to io.Writer) {
 	if c.staged == nil {
 		advice = "grant the user +@stream +@keyspace ~*" + stagingSuffix + "*"
 	}
-	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first %s.\n", c.Name, c.Len(), advice)
+	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first %s.\n", c.Name, c.Len()-c.omitted, advice)
 	for _, g := range c.groups {
 		if g.Repeated > 0 {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)

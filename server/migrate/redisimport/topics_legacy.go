@@ -26,7 +26,9 @@ func (c *topicCopy) putEntries() error {
 	for _, g := range c.groups {
 		states = append(states, g.State)
 	}
-	for id, fields := range c.Entries {
+	entries, omitted := merged.WithoutOrphans(c.Entries, slices.Collect(c.Shards)...)
+	c.omitted = omitted
+	for id, fields := range entries {
 		if err := c.placeGroups(func(last streams.ID) bool { return last.Less(id) }); err != nil {
 			return err
 		}
@@ -41,7 +43,7 @@ func (c *topicCopy) putEntries() error {
 		return err
 	}
 	length, err := c.node.do("XLEN", c.Name).Uint64()
-	if err == nil && length != c.Len() { // the groups might skip that client's entries
+	if err == nil && length != c.Len()-omitted { // the groups might skip that client's entries
 		return errors.New("another client has changed it during the import")
 	}
 	if c.extents != nil { // a node reports only the bytes of all shards together
