@@ -65,6 +65,9 @@ func (r *Route) reads(topic string) bool {
 
 // Send returns the messages to publish for m: one per target topic, or none if the condition is false. Any error is permanent.
 func (r *Route) Send(m *messaging.Message) (out []messaging.Message, err error) {
+	if r.From.Nulls {
+		m = markNull(*m)
+	}
 	of := &expression.Message{Message: m}
 	if r.condition != nil {
 		if is, err := r.condition.Bool(of); err != nil || !is {
@@ -82,11 +85,14 @@ func (r *Route) Send(m *messaging.Message) (out []messaging.Message, err error) 
 		}
 	}
 	if r.value != nil {
-		if sent.Value, err = r.value.Bytes(of); err != nil {
+		if sent.Value, err = r.newValue(of); err != nil {
 			return nil, inPart("value", err)
 		}
 	}
 	dedupKey := r.dedupKeys(m, &sent)
+	if r.To.Nulls {
+		sent = restoreNull(sent)
+	}
 	for _, topic := range topics {
 		if r.reads(topic) {
 			return nil, errLoop
@@ -96,4 +102,14 @@ func (r *Route) Send(m *messaging.Message) (out []messaging.Message, err error) 
 		out = append(out, sent)
 	}
 	return out, nil
+}
+
+// newValue evaluates to.value. A null that the expression cannot handle stays null: as a dead letter,
+// it would leave its key in the target.
+func (r *Route) newValue(of *expression.Message) ([]byte, error) {
+	value, err := r.value.Bytes(of)
+	if err != nil && isNull(of.Message) && len(of.Value) == 0 {
+		return nil, nil
+	}
+	return value, err
 }

@@ -39,6 +39,8 @@ type Address struct {
 	Location string
 	// Patterns is true if the system supports finding topics by pattern.
 	Patterns bool
+	// Nulls is true if the system distinguishes a null value, which is a nil Message.Value, from an empty one.
+	Nulls bool
 }
 
 // Open returns a connection, which connects lazily.
@@ -90,7 +92,10 @@ func Parse(text string) (*Address, error) {
 	for name := range a.options {
 		return nil, fmt.Errorf("%s:// has no option %s", scheme, name)
 	}
-	return &Address{text: text, open: open, Location: u.Host + u.Path, Patterns: !strings.HasPrefix(scheme, "amqp")}, nil
+	return &Address{
+		text: text, open: open, Location: u.Host + u.Path,
+		Patterns: !strings.HasPrefix(scheme, "amqp"), Nulls: strings.HasPrefix(scheme, "kafka"),
+	}, nil
 }
 
 // option removes an option, and returns its value.
