@@ -114,11 +114,7 @@ func (m *member) setDefaultRetention(ctx context.Context, topic string, stream x
 
 // numberIn returns the first value of an option, or 0.
 func numberIn(settings []string, option string) int64 {
-	values, _ := queueopts.Get(settings, option)
-	if len(values) == 0 {
-		return 0
-	}
-	n, _ := strconv.ParseInt(values[0], 10, 64) // the server has validated it
+	n, _ := strconv.ParseInt(textIn(settings, option), 10, 64) // the server has validated it
 	return n
 }
 

@@ -1,8 +1,8 @@
 package millrace
 
 import (
+	"cmp"
 	"context"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -15,6 +15,8 @@ import (
 type layout struct {
 	shards int
 	key    string // the field that selects the shard; empty if there is none
+
+	compaction compaction // set only by a member that reads the topic as a change feed
 }
 
 func (l layout) sharded() bool { return l.shards > 0 }
@@ -24,7 +26,7 @@ func (l layout) orderField() string {
 	if l.sharded() {
 		return l.key
 	}
-	return fieldKey
+	return cmp.Or(l.compaction.key, fieldKey)
 }
 
 // fields returns the entry for a message. Message.Key is the default for the field that selects the shard.
@@ -69,11 +71,8 @@ func (l layout) locate(m *messaging.Message, e *entry) {
 	_, text, _ := strings.Cut(e.id, "-")
 	sequence, _ := strconv.ParseUint(text, 10, 64) // the server has assigned the ID
 	m.Shard = int(sequence % shardModulus)
-	if m.Key != "" || l.key == "" {
-		return
-	}
-	if i := slices.IndexFunc(e.fields, func(f field) bool { return f.name == l.key }); i >= 0 {
-		m.Key = e.fields[i].value
+	if m.Key == "" {
+		m.Key, _ = e.first(l.key)
 	}
 }
 
@@ -98,7 +97,7 @@ func (b *Broker) readLayout(ctx context.Context, topic string) (l layout, found 
 		return l, false, b.Failure(err)
 	}
 	info := xqreply.InfoOf(reply)
-	return layout{info.Layout.Shards, info.Layout.Key}, true, nil
+	return layout{shards: info.Layout.Shards, key: info.Layout.Key}, true, nil
 }
 
 // ensureTopic returns the layout of a topic. It creates a missing topic if that must have shards.
@@ -135,5 +134,5 @@ func (b *Broker) newLayout(ctx context.Context, topic string) (layout, error) {
 	if b.Shards == 0 {
 		return layout{}, nil
 	}
-	return layout{b.Shards, fieldKey}, nil
+	return layout{shards: b.Shards, key: fieldKey}, nil
 }

@@ -23,7 +23,7 @@ type reader struct {
 	maxBlock time.Duration
 	filter   *filter.Filter // nil if the server applies it
 	// layoutOf returns the layout of a topic from which entries were read.
-	layoutOf func(ctx context.Context, topic string) (layout, error)
+	layoutOf func(ctx context.Context, topic string, entries int) (layout, error)
 	// postponable returns Delivery.Postponable. It is nil without a group.
 	postponable func(*messaging.Delivery, *entry) bool
 }
@@ -68,13 +68,14 @@ func (r reader) read(ctx context.Context, command []any, block time.Duration, to
 		if len(streams[topic]) == 0 {
 			continue
 		}
-		l, err := r.layoutOf(ctx, topic)
+		l, err := r.layoutOf(ctx, topic, len(streams[topic]))
 		if err != nil {
 			return nil, err
 		}
 		for _, e := range streams[topic] {
 			d := e.delivery(topic, r.filter)
 			l.locate(&d.Message, &e)
+			l.compaction.expose(&d.Message, &e)
 			d.Postponable = r.postponable != nil && r.postponable(d, &e)
 			out = append(out, d)
 		}

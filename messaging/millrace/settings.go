@@ -29,7 +29,9 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout, cre
 	if err != nil && !errcode.Is(err, errcode.NoPerm) {
 		return m.Failure(err)
 	}
-	group, known := xqreply.InfoOf(info).Group(m.s.Group)
+	stream := xqreply.InfoOf(info)
+	group, known := stream.Group(m.s.Group)
+	l = m.joinFeed(ctx, topic, l, stream, group)
 	former := group.Settings
 	args := []any{topic, "GROUP", m.s.Group, "ACKWAIT", max(m.s.Lease.Milliseconds(), 100)}
 	if m.serverBuries(topic) {

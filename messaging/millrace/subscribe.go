@@ -45,7 +45,8 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	}
 	m := &member{Broker: b, reader: reader, filter: wanted, s: s, has: has, name: "m-" + rand.Text()[:12]}
 	m.layouts, m.serial = map[string]layout{}, map[string]bool{}
-	m.reader.layoutOf = func(_ context.Context, topic string) (layout, error) { return m.layouts[topic], nil }
+	m.feedChecks = map[string]feedCheck{}
+	m.reader.layoutOf = m.layoutOf
 	m.reader.postponable = m.postponable
 	m.settings.Store(&messaging.GroupSettings{Lease: s.Lease, Batch: s.Rules.Batch})
 	for _, topic := range s.Topics {
@@ -74,6 +75,8 @@ type member struct {
 	layouts map[string]layout // as of the last join
 	swept   time.Time         // when sweep last claimed the messages of dead members
 	turn    int               // counts reads, to choose the next topic if each is read separately
+
+	feedChecks map[string]feedCheck // by topic; like layouts, it belongs to Receive
 
 	released          atomic.Bool // messages were released since the last sweep
 	jobDenied         time.Time   // when Receive last found that it cannot use XQ.JOB
@@ -191,7 +194,7 @@ func (b *Broker) listen(ctx context.Context, has *capabilities, s messaging.Subs
 }
 
 // layoutOf reads the layout of a topic at its first message, because the topic need not exist before.
-func (l *listener) layoutOf(ctx context.Context, topic string) (layout, error) {
+func (l *listener) layoutOf(ctx context.Context, topic string, _ int) (layout, error) {
 	known, cached := l.layouts[topic]
 	if cached || !l.has.shards {
 		return known, nil

@@ -59,6 +59,7 @@ func readRedis(a *address) (opener, error) {
 		}
 		broker.Remember = remember
 		source.Remember = remember
+		source.ChangeFeeds = true
 		client := broker.Client()
 		return &Connection{
 			Broker: redisPools{source, broker},
