@@ -485,7 +485,10 @@ type ReadResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Entries []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
 	// The position of the next page: pass it as from or, with newest_first, as to. Empty if there are no more entries.
-	Next          string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
+	Next string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
+	// If set, compaction has removed a tombstone after this position, where the page begins, so the deletion of a key may be missing.
+	// A client that began at the start of the stream less than compact_after_ms ago has missed none. Not set with newest_first.
+	TrimmedAfter  string `protobuf:"bytes,3,opt,name=trimmed_after,json=trimmedAfter,proto3" json:"trimmed_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -530,6 +533,13 @@ func (x *ReadResponse) GetEntries() []*Entry {
 func (x *ReadResponse) GetNext() string {
 	if x != nil {
 		return x.Next
+	}
+	return ""
+}
+
+func (x *ReadResponse) GetTrimmedAfter() string {
+	if x != nil {
+		return x.TrimmedAfter
 	}
 	return ""
 }
@@ -730,7 +740,7 @@ type FollowResponse struct {
 	// Pass this as after to resume from the end of this response. The first response includes it even if there are no entries.
 	Position string `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// If set, the stream was trimmed past this position. Entries between it and the first entry of this response may be missing.
-	// On a topic it is set only if all shards were trimmed past the position.
+	// On a compacted stream it is also set if the client may have missed a tombstone, and so the deletion of a key.
 	TrimmedAfter string `protobuf:"bytes,3,opt,name=trimmed_after,json=trimmedAfter,proto3" json:"trimmed_after,omitempty"`
 	// Set in the last response of a call that has reached its end: "field" for end_field, or "deleted" for end_on_delete.
 	End           string `protobuf:"bytes,4,opt,name=end,proto3" json:"end,omitempty"`
@@ -2474,10 +2484,11 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x12!\n" +
 	"\fnewest_first\x18\x04 \x01(\bR\vnewestFirst\x12\x14\n" +
 	"\x05count\x18\x05 \x01(\x05R\x05count\x12\x16\n" +
-	"\x06filter\x18\x06 \x03(\tR\x06filter\"P\n" +
+	"\x06filter\x18\x06 \x03(\tR\x06filter\"u\n" +
 	"\fReadResponse\x12,\n" +
 	"\aentries\x18\x01 \x03(\v2\x12.millrace.v1.EntryR\aentries\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"]\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\x12#\n" +
+	"\rtrimmed_after\x18\x03 \x01(\tR\ftrimmedAfter\"]\n" +
 	"\x10GetLatestRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x1b\n" +

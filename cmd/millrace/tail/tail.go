@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/server/xq"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -31,12 +32,17 @@ type tail struct {
 	lines   []byte
 	cursor  streams.ID // the last entry that was read; zero before the first
 	trimmed string     // the last reply of XQ.TRIMMED
+
+	tombstones *xq.TombstoneWatch
+	resumed    streams.ID // the position before From, if the user has chosen that
 }
 
 // Run writes the entries to out. It reports whether Last has excluded any.
 func Run(ctx context.Context, s *client.Session, o Options, out io.Writer) (limited bool, err error) {
 	t := &tail{Options: o, session: s, out: out}
 	t.trimmed, _ = s.XQ(ctx).Trimmed(o.Stream)
+	t.tombstones = s.XQ(ctx).WatchNew(o.Stream)
+	history := t.tombstones.AtStart
 	newest, err := s.Newest(ctx, o.Stream)
 	if err != nil {
 		return false, err
@@ -51,13 +57,23 @@ func Run(ctx context.Context, s *client.Session, o Options, out io.Writer) (limi
 		t.To = newest
 	}
 	limited, err = t.keepLast(ctx)
-	if err == nil {
-		err = t.printRange(ctx)
+	if err != nil {
+		return false, err
 	}
-	if err != nil || !o.Follow {
+	if !limited && !o.From.IsZero() {
+		t.tombstones = xq.WatchResumed(o.Stream)
+		t.resumed, _ = o.From.Prev()
+	}
+	err = t.printRange(ctx)
+	switch {
+	case err != nil:
 		return limited, err
+	case o.Follow:
+		return limited, t.follow(ctx)
+	case o.Last < 0 && o.To == streams.MaxID:
+		return limited, t.printReplacements(ctx, history)
 	}
-	return limited, t.follow(ctx)
+	return limited, nil
 }
 
 // keepLast narrows the range to the last matches.
@@ -90,6 +106,7 @@ func (t *tail) printRange(ctx context.Context) error {
 			return err
 		}
 		t.warnIfTrimmed(ctx)
+		t.warnIfCompacted(ctx)
 		if err := t.print(page); err != nil {
 			return err
 		}
@@ -97,7 +114,42 @@ func (t *tail) printRange(ctx context.Context) error {
 	if t.cursor.Less(t.To) {
 		t.warnIfTrimmed(ctx)
 	}
+	if t.cursor.IsZero() || t.cursor.Less(t.To) {
+		t.warnIfCompacted(ctx)
+	}
+	t.tombstones.CaughtUp()
 	return nil
+}
+
+// printReplacements extends the range while compaction removes entries. An entry that was removed
+// unread has its replacement beyond the range, and the output would lack that key. before is the
+// history from before the end of the range was chosen.
+func (t *tail) printReplacements(ctx context.Context, before xq.History) error {
+	server := t.session.XQ(ctx)
+	for {
+		now, err := server.History(t.Stream)
+		if err != nil || now.Removed == before.Removed {
+			return nil // the stream is gone, or the user may not ask
+		}
+		if compacted, _, _ := server.Compaction(t.Stream); !compacted {
+			return nil
+		}
+		newest, err := t.session.Newest(ctx, t.Stream)
+		if err != nil {
+			return err
+		}
+		if !t.To.Less(newest) {
+			t.warnIfCompacted(ctx)
+			return nil
+		}
+		if next, _ := t.To.Next(); t.From.Less(next) {
+			t.From = next
+		}
+		t.To, before = newest, now
+		if err := t.printRange(ctx); err != nil {
+			return err
+		}
+	}
 }
 
 func (t *tail) follow(ctx context.Context) error {
@@ -115,6 +167,9 @@ func (t *tail) follow(ctx context.Context) error {
 		// A reader that keeps up is not warned, although a queue deletes each entry soon after it.
 		if lagging || reconnects != t.session.Reconnects() || time.Since(answered) > block+time.Second {
 			t.warnIfTrimmed(ctx)
+		}
+		if lagging || time.Since(answered) > xq.SafePause {
+			t.warnIfCompacted(ctx)
 		}
 		answered = time.Now()
 		page := client.EntriesOfRead(reply)
@@ -145,6 +200,19 @@ func (t *tail) print(page []client.Entry) error {
 func (t *tail) warnIfTrimmed(ctx context.Context) {
 	if !t.cursor.IsZero() && t.trimmedPast(ctx) {
 		t.session.Server.Notify(fmt.Sprintf("Warning: entries after %s may have been trimmed unread.", t.cursor))
+	}
+}
+
+// warnIfCompacted is called after a read, before the cursor moves.
+func (t *tail) warnIfCompacted(ctx context.Context) {
+	position := t.cursor
+	if position.Less(t.resumed) {
+		position = t.resumed
+	}
+	// After an error the stream is gone, the server is a Redis, or the user may not ask.
+	if missed, _ := t.tombstones.Missed(t.session.XQ(ctx), position); missed {
+		t.session.Server.Notify(fmt.Sprintf("Warning: deletions of keys after %s may have been compacted unread. "+
+			"To rebuild state, start again with --all.", position))
 	}
 }
 

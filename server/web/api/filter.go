@@ -35,11 +35,7 @@ func (s *streams) search(ctx context.Context, filters []string, args ...any) (fo
 }
 
 // readFiltered implements Read with filters.
-func (s *streams) readFiltered(ctx context.Context, r *millracev1.ReadRequest, count int) (_ *millracev1.ReadResponse, err error) {
-	from, to, err := rangeOf(r)
-	if err != nil {
-		return nil, err
-	}
+func (s *streams) readFiltered(ctx context.Context, r *millracev1.ReadRequest, from, to string, count int) (_ *millracev1.ReadResponse, err error) {
 	args, resume := []any{r.Stream, from, to, "COUNT", count}, 1
 	if r.NewestFirst {
 		args, resume = append(args, "REV"), 2

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -38,6 +39,7 @@ func (s *streams) Follow(r *millracev1.FollowRequest, stream grpc.ServerStreamin
 	// A reader that is catching up may find that entries after its position have been trimmed.
 	lags := (r.After != "$" || from.resumed) && position != beginning
 	trims, deletion := topicTrims{}, newDeletionWatch(r, from)
+	tombstones := s.watchTombstones(ctx, r.Stream, lags)
 	for first := true; ; first = false {
 		w.remember(r.Stream)
 		page, err := s.readNext(ctx, r, position)
@@ -53,6 +55,7 @@ func (s *streams) Follow(r *millracev1.FollowRequest, stream grpc.ServerStreamin
 			if missed || lags && s.trimmedPast(ctx, r.Stream, position) {
 				response.TrimmedAfter = position
 			}
+			response.TrimmedAfter = cmp.Or(tombstones.missedAfter(s.xq(ctx), position, page, lags), response.TrimmedAfter)
 		}
 		if len(page.entries) > 0 || first || response.TrimmedAfter != "" || page.end != "" {
 			if err := stream.Send(response); err != nil || page.end != "" {
@@ -63,8 +66,10 @@ func (s *streams) Follow(r *millracev1.FollowRequest, stream grpc.ServerStreamin
 		if lags {
 			continue
 		}
+		waitBegan := time.Now()
 		select {
 		case <-w.changed:
+			tombstones.waited(time.Since(waitBegan))
 		case <-ctx.Done():
 			return ctx.Err()
 		}

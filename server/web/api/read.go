@@ -19,13 +19,22 @@ func (s *streams) Read(ctx context.Context, r *millracev1.ReadRequest) (*millrac
 	if err != nil {
 		return nil, err
 	}
-	if len(r.Filter) > 0 {
-		return s.readFiltered(ctx, r, count)
-	}
 	from, to, err := rangeOf(r)
 	if err != nil {
 		return nil, err
 	}
+	read := s.readPlain
+	if len(r.Filter) > 0 {
+		read = s.readFiltered
+	}
+	response, err := read(ctx, r, from, to, count)
+	if err == nil && !r.NewestFirst {
+		response.TrimmedAfter = s.compactedAfter(ctx, r.Stream, from)
+	}
+	return response, err
+}
+
+func (s *streams) readPlain(ctx context.Context, r *millracev1.ReadRequest, from, to string, count int) (*millracev1.ReadResponse, error) {
 	response := new(millracev1.ReadResponse)
 	for page, size := firstPage, 0; ; {
 		page = min(page, count-len(response.Entries)+1) // one extra entry reveals whether there are more

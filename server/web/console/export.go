@@ -2,6 +2,7 @@ package console
 
 import (
 	"encoding/json"
+	"errors"
 	"math"
 	"net/http"
 	"slices"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // exported is an entry as a line of JSON. Fields are pairs, because names may repeat.
@@ -40,6 +43,7 @@ func (c *Console) export(w http.ResponseWriter, hr *http.Request) {
 	if !s.Forward {
 		s.Forward, s.Next = true, "-"
 	}
+	tombstones := r.xq().WatchNew(string(p.Stream))
 	page, err := s.nextMatches(r, p)
 	if err != nil {
 		c.fail(w, hr, err)
@@ -47,17 +51,17 @@ func (c *Console) export(w http.ResponseWriter, hr *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Content-Disposition", `attachment; filename="entries.jsonl"`)
-	if err := s.export(w, r, p, page); err != nil {
+	if err := s.export(w, r, p, page, tombstones); err != nil {
 		c.logger.Warn("console export aborted", "code", "http-export-aborted", "err", err)
 		panic(http.ErrAbortHandler) // so that the browser does not treat the file as complete
 	}
 }
 
 // export writes a page of matches, and all later ones.
-func (s *search) export(w http.ResponseWriter, r *request, p subject, page []any) (err error) {
+func (s *search) export(w http.ResponseWriter, r *request, p subject, page []any, tombstones *xq.TombstoneWatch) (err error) {
 	out, control := json.NewEncoder(w), http.NewResponseController(w)
 	out.SetEscapeHTML(false)
-	for ; err == nil; page, err = s.nextMatches(r, p) {
+	for ; err == nil; page, err = s.laterMatches(r, p, tombstones) {
 		_ = control.SetWriteDeadline(time.Now().Add(keepaliveEvery)) // a large export outlives the server's write timeout
 		for _, raw := range page {
 			e := entryOf(raw)
@@ -74,6 +78,18 @@ func (s *search) export(w http.ResponseWriter, r *request, p subject, page []any
 		}
 	}
 	return err
+}
+
+var errMissedDeletion = errors.New("the download took longer than COMPACTAFTER, and may lack the deletion of a key")
+
+// laterMatches is like nextMatches after the first page. It fails if the file could keep a deleted key.
+func (s *search) laterMatches(r *request, p subject, tombstones *xq.TombstoneWatch) ([]any, error) {
+	position, _ := streams.ParseID([]byte(strings.TrimPrefix(s.Next, "(")), 0) // the server has returned it
+	page, err := s.nextMatches(r, p)
+	if missed, _ := tombstones.Missed(r.xq(), position); missed { // the user may not be allowed to ask
+		return nil, errMissedDeletion
+	}
+	return page, err
 }
 
 // nextMatches returns the raw matches of the next page.
