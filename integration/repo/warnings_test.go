@@ -24,6 +24,7 @@ func TestPageHasAllTrouble(t *testing.T) {
 	exists := map[string]bool{
 		"DENIED": true, "UNBLOCKED": true, "RATE": true, "ERR max number of clients reached": true, "raft-library-message": true,
 		"ERR command not run": true, "ERR cannot read cold entries": true,
+		"feed-deletions-missed": true, // the Go library logs it for the bridge
 	}
 	for _, alert := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(textOf(t, "deploy/prometheus/alerts.yml"), -1) {
 		exists[alert[1]] = true
