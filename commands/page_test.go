@@ -153,7 +153,7 @@ always free memory in the background.
 
 ## Blocked clients
 
-A blocked XREAD can get the entries of several XADDs in one reply. If RENAME, COPY or a similar command gives a blocked pop its data, a later command of a plain pipeline can take it first.
+A blocked XREAD can get the entries of several XADDs in one reply. If a script adds the data for a blocked pop or XREADGROUP, the next script of its pipeline can take it first.
 [Pipelines](../reference/pipelines.md#ordering) has the ordering rules.
 
 ## Users
