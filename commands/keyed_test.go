@@ -588,3 +588,27 @@ func BenchmarkKeyedXAdd(b *testing.B) {
 		})
 	}
 }
+
+func TestTrimmedJobStillHoldsBackItsKey(t *testing.T) {
+	for level, want := range map[uint32]string{feature.TrimKeepsRunning - 1: "2-0", feature.TrimKeepsRunning: "nil"} {
+		m := queueWith(t, level, "ORDERBY k", "a")
+		m.expect(t, "XQ.SET jobs COMPACTBY k MAXLEN 1\nR c => 1-0\nXADD jobs 2 k a\nXLEN jobs => 1")
+		m.expect(t, "XREADGROUP GROUP g d STREAMS jobs > => "+want)
+		m.expect(t, "XACK jobs g 1 2\nXADD jobs 3 k a\nR d => 3-0")
+	}
+}
+
+func TestDeletedJobDoesNotStayParked(t *testing.T) {
+	const reject = "XQ.NACK jobs g c FATAL IDS 1 1\n"
+	for _, remove := range []string{"XDEL jobs 1\n", "XDELEX jobs IDS 1 1\n", "XTRIM jobs MAXLEN 1\n", "XADD jobs MAXLEN 2 3 k c\n"} {
+		for _, lines := range []string{reject + remove, remove + reject} {
+			for level, want := range map[uint32]int{feature.DeletedParked - 1: 2, feature.DeletedParked: 1} {
+				m := queueWith(t, level, "", "ab")
+				m.expect(t, "ALL c\nXQ.NACK jobs g c FATAL IDS 1 2\n"+lines)
+				if got := m.jobs().Group([]byte("g")).Parked(); got != want {
+					t.Errorf("level %d, %q: %d jobs are parked, want %d", level, lines, got, want)
+				}
+			}
+		}
+	}
+}

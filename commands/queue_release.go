@@ -61,7 +61,7 @@ func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 		holdDelivery(c, q, p, p.Count, 0) // this removes it
 		return notOwned
 	case c.Level >= feature.ParkedJobs && q.ShouldPark(p.Released(r.count)):
-		q.Put(p.Park())
+		park(c, q, p)
 		q.isReleased = true // the entry may have held back others
 		return entryWaits
 	case p.Waits() && r.mode != nackFatal:
@@ -75,6 +75,16 @@ func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	}
 	holdDelivery(c, q, p, r.count, r.delay)
 	return entryWaits
+}
+
+// park parks a job, or ends it if its entry was deleted; see dropParked.
+func park(c *Call, q *queueGroup, p groups.Pending) {
+	if c.Level >= feature.DeletedParked && !q.s.Lost(p.ID, streams.PackEntries) && q.find.find(p.ID) == nil {
+		q.Ack(p.ID)
+		retainLater(c, q.s)
+		return
+	}
+	q.Put(p.Park())
 }
 
 // holdDelivery takes a pending entry away from its consumer, and delays its redelivery by ms milliseconds.

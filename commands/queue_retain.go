@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
@@ -75,6 +76,17 @@ func checkCapacity(s *keyspace.StreamValue) error {
 	return nil
 }
 
+// RefusedBy returns REFUSE or REFUSEBYTES if a stream has reached that limit, and otherwise "".
+func RefusedBy(s *keyspace.StreamValue) string {
+	switch checkCapacity(s) {
+	case errFullEntries:
+		return "REFUSE"
+	case errFullBytes:
+		return "REFUSEBYTES"
+	}
+	return ""
+}
+
 // keepsEntry reports whether an entry added by XADD is guaranteed to be visible to the next command.
 func keepsEntry(k *keyspace.Key) bool {
 	s, err := k.Stream()
@@ -117,6 +129,7 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 			n := trimHead(c, s, t)
 			if n > 0 {
 				refs := newStreamRefs(s)
+				refs.keepsRunning = c.Level >= feature.TrimKeepsRunning && r.Keys.Compacts // or a later change of their key could overtake them
 				refs.dropBelow((&trimOptions{}).trimmedBelow(s))
 			}
 			removed += n
@@ -153,7 +166,7 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 // retainsInOrder reports whether ACKED retention may delete only the oldest entries. In a compacted stream,
 // an entry that outlasted a later one of its key would revive the key, or its former value.
 func retainsInOrder(c *Call, s *keyspace.StreamValue) bool {
-	return c.Level >= feature.RetentionInOrder && s.Index() != nil && s.Index().Compacts
+	return c.Level >= feature.RetentionInOrder && s.Index() != nil && s.Index().Compacts && !broken.Is(broken.RetentionOutOfOrder)
 }
 
 // lastUnneeded returns the ID up to which every group has acknowledged or passed all entries.

@@ -131,6 +131,7 @@ func deleteFromStream(c *Call, s *keyspace.StreamValue, id streams.ID) bool {
 	s.JobsChanged(id, id)
 	if deleted {
 		forgetDeleted(c, s, id, id)
+		dropParked(c, s, id, id)
 	}
 	return deleted
 }

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -34,6 +35,8 @@ type streamRefs struct {
 	s *keyspace.StreamValue
 	// delivered is the lowest last-delivered ID of all groups, or the maximum ID if there are no groups.
 	delivered streams.ID
+	// keepsRunning makes dropBelow skip the jobs that work queues have in flight.
+	keepsRunning bool
 }
 
 // newStreamRefs returns the streamRefs for s. It costs one pass over the groups.
@@ -92,21 +95,27 @@ func refsDropped(c *Call, name []byte, s *keyspace.StreamValue) {
 }
 
 // nextDroppable returns the first pending ID in [from, below). It skips aborted jobs, which hold back others until their workers stop.
-func nextDroppable(g *groups.Group, from, below streams.ID) (id streams.ID, ok bool) {
+func (r *streamRefs) nextDroppable(g *groups.Group, from, below streams.ID) (id streams.ID, ok bool) {
 	id, ok = g.MinPending()
-	if ok && g.Aborted(id) {
-		g.Ascend(from, func(p groups.Pending) bool {
-			id = p.ID
-			return id.Less(below) && g.Aborted(id)
-		})
+	if !ok || !id.Less(below) {
+		return id, false
 	}
-	return id, ok && id.Less(below) && !g.Aborted(id)
+	if !r.keepsRunning && !g.Aborted(id) {
+		return id, true
+	}
+	ok = false
+	g.Ascend(from, func(p groups.Pending) bool {
+		running := r.keepsRunning && g.Policy().Queue() && p.Owner != groups.NoOwner
+		id, ok = p.ID, !running && !g.Aborted(p.ID)
+		return !ok && id.Less(below)
+	})
+	return id, ok && id.Less(below)
 }
 
 // pendingBelow reports whether dropBelow would change a group.
 func (r *streamRefs) pendingBelow(id streams.ID) (found bool) {
 	r.s.EachGroup(func(_ string, g *groups.Group) bool {
-		_, found = nextDroppable(g, streams.MinID, id)
+		_, found = r.nextDroppable(g, streams.MinID, id)
 		return !found
 	})
 	return found
@@ -115,13 +124,28 @@ func (r *streamRefs) pendingBelow(id streams.ID) (found bool) {
 // dropBelow removes all entries below id from the pending entries of all groups.
 func (r *streamRefs) dropBelow(id streams.ID) {
 	r.s.EachGroup(func(name string, g *groups.Group) bool {
-		lowest, some := nextDroppable(g, streams.MinID, id)
+		lowest, some := r.nextDroppable(g, streams.MinID, id)
 		if !some {
 			return true
 		}
 		g = r.s.GroupForWrite([]byte(name))
-		for ; some; lowest, some = nextDroppable(g, lowest, id) {
+		for ; some; lowest, some = r.nextDroppable(g, lowest, id) {
 			g.Ack(lowest)
+		}
+		return true
+	})
+}
+
+// dropParked ends the parked jobs in a range of deleted entries. Other jobs end when they are next due,
+// but a parked one never is, and can be neither listed nor retried without its entry.
+func dropParked(c *Call, s *keyspace.StreamValue, from, to streams.ID) {
+	if c.Level < feature.DeletedParked {
+		return
+	}
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		for _, id := range g.ParkedBetween(from, to) {
+			s.GroupForWrite([]byte(name)).Ack(id)
+			retainLater(c, s)
 		}
 		return true
 	})

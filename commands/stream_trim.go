@@ -15,7 +15,12 @@ func trimStream(c *Call, s *keyspace.StreamValue, o *trimOptions) uint64 {
 	if o.refs == keepRefs {
 		t := o.trim()
 		t.WholeBlocks = c.Level >= feature.WholeBlockTrim
-		return trimHead(c, s, t)
+		removed := trimHead(c, s, t)
+		if removed > 0 {
+			last, _ := o.trimmedBelow(s).Prev()
+			dropParked(c, s, streams.MinID, last)
+		}
+		return removed
 	}
 	refs := newStreamRefs(s)
 	if o.refs == dropRefs && c.Level >= feature.TrimDropsOldRefs {

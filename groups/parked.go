@@ -40,6 +40,21 @@ func (g *Group) ascendParked(fn func(streams.ID) bool) {
 	g.pel.byOwner.ascend(key{parkedOwner}, func(r *row) bool { return fn(r.id(ownerMs)) })
 }
 
+// ParkedBetween returns the IDs of the parked entries in [from, to].
+func (g *Group) ParkedBetween(from, to streams.ID) (ids []streams.ID) {
+	if g.pel.parked == 0 {
+		return nil
+	}
+	g.pel.byOwner.ascend(key{parkedOwner, from.Ms, from.Seq}, func(r *row) bool {
+		if to.Less(r.id(ownerMs)) {
+			return false
+		}
+		ids = append(ids, r.id(ownerMs))
+		return true
+	})
+	return ids
+}
+
 func (st *Step) deadLetterParked() {
 	for st.g.AwaitsDeadLetters() && !st.KeepExpired && !st.Exhausted() {
 		first, _ := st.g.pel.byOwner.seek(&key{parkedOwner})

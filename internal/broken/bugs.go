@@ -36,14 +36,19 @@ const (
 	StaleDefinition = "stale-definition"
 
 	// commands
-	ShardMovesEarly    = "shard-moves-early"
-	BatchImportedTwice = "parcel-taken-twice"
+	ShardMovesEarly     = "shard-moves-early"
+	BatchImportedTwice  = "parcel-taken-twice"
+	RetentionOutOfOrder = "retention-out-of-order"
 
 	// server/backup/archiver
 	EmptyPlaceGivesLease = "empty-place-gives-lease"
 
 	// server/backup/standby
 	TakeoverDoesNotWait = "takeover-does-not-wait"
+
+	// server/observe/streamstats
+	ReorderingUnreported   = "reordering-unreported"
+	LostRequestsUnreported = "lost-requests-unreported"
 
 	// server/routing
 	HeldRequestsOvertake = "held-requests-overtake"

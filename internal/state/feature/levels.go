@@ -112,5 +112,8 @@ const (
 	ScheduleOnce     = 8 // XQ.SCHEDULE has ONCE.
 	GoneTombstones   = 8 // Compacting a tombstone raises max-deleted-entry-id, and XINFO GROUPS always reports a compacted stream's lag.
 	RetentionInOrder = 8 // On a compacted stream, ACKED retention stops at the first entry that a group needs.
+	ScarceMemory     = 8 // The log records that memory is nearly full. Indexing and the sorting of backlogs then wait.
+	TrimKeepsRunning = 8 // On a compacted stream, a job in flight stays pending when retention deletes its entry.
+	DeletedParked    = 8 // A parked job ends when its entry is deleted, and a deleted job is not parked.
 	ReceivedJobs     = 8 // In a script, XQ.JOB with ORNEW does not report a job as waiting if another group has received it.
 )
