@@ -82,6 +82,8 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 		next = freeClosedJobs(c, s, step)
 	case t.unreadable:
 		next = c.Now + rulesAfterError
+	case IndexAwaitsMemory(s, maxBacklogOf(c)):
+		next = c.Now + scarceRetry
 	case x.Building():
 		next = buildIndex(c, s, step.Budget)
 	case len(t.gone) > 0:

@@ -38,20 +38,21 @@ type Machine struct {
 	index        uint64
 	leaderSince  int64 // see SetTenure
 	tenureEnded  bool
-	warned       int64             // when the last warning about a failure to dead-letter entries was logged
-	warnedCron   int64             // likewise for a cron rule that could not be evaluated
-	silent       bool              // suppresses server logging while an internal command runs on another replica or in a replay
-	level        uint32            // feature level of the log entries
-	group        uint32            // see SetGroup
-	waits        func(load func()) // see OnWait
-	lost         *Losses           // declared by the current log entry; usually nil
-	gaps         *Losses           // replaces a nil lost after ReplayWithout
-	knownLosses  func() *Losses    // see OnPreload
-	scriptRead   bool              // see ScriptReadPack
-	busy         bool              // a client's command has run since the last maintenance of streams
-	writtenAt    int64             // when a client's command last ran
-	initialSlots hashslot.Range    // see SetInitialSlots
-	slots        hashslot.Range    // the slots that the state currently owns
+	warned       int64                      // when the last warning about a failure to dead-letter entries was logged
+	warnedCron   int64                      // likewise for a cron rule that could not be evaluated
+	silent       bool                       // suppresses server logging while an internal command runs on another replica or in a replay
+	level        uint32                     // feature level of the log entries
+	group        uint32                     // see SetGroup
+	waits        func(load func())          // see OnWait
+	lost         *Losses                    // declared by the current log entry; usually nil
+	gaps         *Losses                    // replaces a nil lost after ReplayWithout
+	knownLosses  func() *Losses             // see OnPreload
+	memory       func() (used, limit int64) // see WatchMemory; may be nil
+	scriptRead   bool                       // see ScriptReadPack
+	busy         bool                       // a client's command has run since the last maintenance of streams
+	writtenAt    int64                      // when a client's command last ran
+	initialSlots hashslot.Range             // see SetInitialSlots
+	slots        hashslot.Range             // the slots that the state currently owns
 	batches      BatchStore
 	seen         seenTimes
 	counts       counters

@@ -36,6 +36,7 @@ func internals() []internal {
 		{name: internalRepack, run: applyRanges((*streams.PackBuilder).Rewrite), level: feature.SharedPacks},
 		{name: internalLost, run: applyLosses, level: feature.PackLosses},
 		{name: internalDropLost, run: applyDropLost, level: feature.LostJobs},
+		{name: internalScarce, run: infallible(applyScarce), level: feature.ScarceMemory},
 		{name: "seen", run: infallible(applySeen)},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
 		{name: "tend", run: infallible(func(m *Machine, args [][]byte) { maintainStreams(m, args, nil) }), level: feature.Queues},

@@ -31,6 +31,9 @@ func (m *Machine) due(now int64) [][]byte {
 	}
 	at, ok := m.state.NextMaintenance()
 	if ok && at <= now || m.upgradesGroups() {
+		if change := m.scarcityChange(); change != nil {
+			return change
+		}
 		return m.streamsDue(now)
 	}
 	return m.FlushSeen(now)

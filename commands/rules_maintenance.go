@@ -79,6 +79,9 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 			next = min(next, c.Now+deadLetterTopicLater) // XQ.SET creates the dead-letter topic last
 		}
 		next = min(next, step.Maintain(g.Rules()))
+		if g.Rules().AwaitsMemory(s.Stream, step.MaxBacklog) {
+			next = min(next, c.Now+scarceRetry)
+		}
 		if step.Budget < budget && g.Policy().Queue() {
 			signalGroup(c, string(key), name, g)
 		}
@@ -120,7 +123,7 @@ func keepUp(c *Call, s *keyspace.StreamValue) {
 		return
 	}
 	for _, name := range s.RuleIndex().Sorting {
-		step := groups.Step{Stream: s.Stream, Now: c.Now, Budget: groups.StepBudget / 8, MaxValues: maxValuesOf(c, s)}
+		step := groups.Step{Stream: s.Stream, Now: c.Now, Budget: groups.StepBudget / 8, MaxValues: maxValuesOf(c, s), MaxBacklog: maxBacklogOf(c)}
 		step.KeepUp(s.GroupForWrite([]byte(name)).Rules())
 	}
 }

@@ -45,6 +45,7 @@ func (h *stepHost) step(budget int) *groups.Step {
 		Stream: h.q.s.Stream, Host: h, Now: h.c.Now, Began: h.c.LeaderSince, Budget: max(budget, minStepBudget),
 		Parks: h.c.Level >= feature.ParkedJobs, Records: h.c.Level >= feature.JobRecords, MaxValues: maxValuesOf(h.c, h.q.s),
 		DropsAborted: h.c.Level >= feature.LostJobs, DropsDeleted: h.c.Level >= feature.DeletedLag,
+		MaxBacklog: maxBacklogOf(h.c),
 	}
 }
 
@@ -124,7 +125,7 @@ func (rulesEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply)
 
 func (rulesEngine) hasWork(c *Call, o readOptions, p groupPosition) bool {
 	consumer, _ := p.g.Consumer(o.consumer)
-	step := groups.Step{Stream: p.s.Stream, Now: c.Now, Began: c.LeaderSince, Budget: peekBudget}
+	step := groups.Step{Stream: p.s.Stream, Now: c.Now, Began: c.LeaderSince, Budget: peekBudget, MaxBacklog: maxBacklogOf(c)}
 	return step.HasWork(p.g.Rules(), groups.Reader{Consumer: consumer, NoAck: o.noAck}) ||
 		o.claim && !p.g.Policy().Queue() && !p.g.Rules().Paused(c.Now) && anyClaim(p.s, p.g, o.minIdle, c.Now)
 }

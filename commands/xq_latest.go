@@ -41,7 +41,7 @@ func runXQLatest(c *Call) error {
 	case s.Index().Unique:
 		return errLatestOfUnique
 	case s.Index().Building():
-		return errIndexing
+		return indexingError(c, s)
 	}
 	values := c.Args[2:]
 	c.Out = wire.AppendArray(c.Out, len(values))

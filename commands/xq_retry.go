@@ -35,7 +35,7 @@ func runXQRetry(c *Call, ids [][]byte) error {
 		return errNotQueue
 	}
 	if x := q.s.Index(); x != nil && x.Compacts && x.Building() {
-		return errIndexing
+		return indexingError(c, q.s)
 	}
 	c.Out = wire.AppendArray(c.Out, len(ids))
 	for _, text := range ids {

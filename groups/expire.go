@@ -70,9 +70,11 @@ func (st *Step) expire() (next int64) {
 	return st.Now
 }
 
-// refill sorts the entries that MaxValues has held back, once the lookahead has no other entry.
+// refill sorts the entries that MaxValues or MaxBacklog has held back, once the lookahead has no other entry.
 func (st *Step) refill() bool {
-	return st.MaxValues > 0 && st.g.Policy().Ordered && st.r.ahead.queued.rows == 0 && st.lookAhead(maxLookahead)
+	byValues := st.MaxValues > 0 && st.g.Policy().Ordered
+	byMemory := st.MaxBacklog > 0 && st.g.subs != nil
+	return (byValues || byMemory) && st.r.ahead.queued.rows == 0 && st.lookAhead(maxLookahead)
 }
 
 func (st *Step) oldestExpirable() (candidate, bool) {

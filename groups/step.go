@@ -45,6 +45,9 @@ type Step struct {
 	DropsDeleted bool
 	// MaxValues is the number of deliverable values at which ORDERBY stops looking ahead, or 0 for no limit.
 	MaxValues int
+	// MaxBacklog is 0 unless memory is scarce. A group with more unsorted entries then looks ahead by only
+	// a part of that number; see affordable.
+	MaxBacklog int
 
 	r *Rules
 	g *Group

@@ -29,6 +29,9 @@ func (st *Step) HasWork(r *Rules, to Reader) bool {
 	if _, ok := st.nextWaiting(); ok {
 		return true
 	}
+	if r.ahead.queued.rows >= st.affordable() {
+		return false
+	}
 	for !st.Exhausted() && st.advance() {
 		matches, cost := st.examine(&st.cursor)
 		if matches {

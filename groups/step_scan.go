@@ -14,6 +14,8 @@ const (
 	maxLookahead = 10_000_000
 	// lookaheadStride is how many entries a read sorts at a time while no sub-queue can deliver.
 	lookaheadStride = 1024
+	// scarcePart divides Step.MaxBacklog. It is part of the replicated behavior.
+	scarcePart = 4
 )
 
 // scanner reads the entries after a group's position, Group.last.
@@ -123,12 +125,28 @@ func (st *Step) valuesWanted() int {
 	return st.MaxValues - min(st.g.subs.turns.rows, st.r.ahead.queued.rows)
 }
 
+// AwaitsMemory reports whether the group has more entries to sort than a Step.MaxBacklog allows. A
+// group that keeps up with XADD does not. It reads no cold entries.
+func (r *Rules) AwaitsMemory(s *streams.Stream, maxBacklog int) bool {
+	sorts := r != nil && r.g.subs != nil
+	return maxBacklog > 0 && sorts && s.MaxPartAfter(r.g.last).Entries > uint64(maxBacklog)
+}
+
+// affordable returns the number of entries up to which memory lets the lookahead grow.
+func (st *Step) affordable() int {
+	if st.r.AwaitsMemory(st.Stream, st.MaxBacklog) {
+		return max(st.MaxBacklog/scarcePart, 1)
+	}
+	return math.MaxInt
+}
+
 // lookAhead sorts new entries until the lookahead has limit entries, or enough values. It returns false if it has examined none.
 func (st *Step) lookAhead(limit int) bool {
 	ahead := &st.r.ahead
 	if ahead.empty() {
 		ahead.floor = st.g.last
 	}
+	limit = min(limit, st.affordable())
 	run := skippedRun{previous: st.g.last}
 	for ahead.queued.rows < limit && st.valuesWanted() > 0 && !st.Exhausted() && st.advance() {
 		st.sort(&st.cursor, &run)

@@ -22,6 +22,9 @@ func (s *scan) rewind(id streams.ID) {
 // Building reports whether the index needs steps of Build before it can be used.
 func (x *Index) Building() bool { return x.scan.running }
 
+// Grows reports whether Build needs more memory. A search for tombstones does not.
+func (x *Index) Grows() bool { return !x.complete }
+
 // Build indexes the next entries of the stream. If reading one panics, the next call begins there.
 func (x *Index) Build(s *streams.Stream, b Budget) {
 	x.added = s.EntriesAdded()

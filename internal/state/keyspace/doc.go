@@ -43,6 +43,7 @@
 //	        batch (operation, version), its time, the imported batch (operation, version), its log index, the closed operation
 //	modes   for each database whose Mode is not zero: number, version, unsharded (byte, 0 or 1)
 //	broadcast  number, committed number; while a command is prepared: database, fence (byte, 0 or 1), length-prefixed arguments
+//	scarce  MaxBacklog, unless it is 0; from feature level 8 on
 //	users   length-prefixed users in order of name, each: length of the
 //	        name, name, rules; about 256 KiB per section
 //	scripts  length-prefixed scripts in order of hash, each: log index of the last

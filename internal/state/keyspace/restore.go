@@ -93,6 +93,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return rs.modes(body)
 	case sectionBroadcast:
 		return rs.broadcast(body)
+	case sectionScarce:
+		return rs.scarce(body)
 	case sectionUsers:
 		return eachPart(body, rs.named(&rs.st.users))
 	case sectionScripts:

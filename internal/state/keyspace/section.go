@@ -40,11 +40,12 @@ const (
 	sectionNames
 	sectionIndex
 	sectionIndexed
+	sectionScarce
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed"}
-	if kind < sectionHeader || kind > sectionIndexed {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed", "scarce"}
+	if kind < sectionHeader || kind > sectionScarce {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]

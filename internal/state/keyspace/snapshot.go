@@ -55,6 +55,11 @@ func (v *View) write(w SectionWriter, now int64) error {
 			return err
 		}
 	}
+	if v.maxBacklog > 0 {
+		if err := s.section(sectionScarce, binary.AppendUvarint(nil, uint64(v.maxBacklog))); err != nil {
+			return err
+		}
+	}
 	if err := s.writeNamed(sectionUsers, v.users); err != nil {
 		return err
 	}

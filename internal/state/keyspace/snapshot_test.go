@@ -153,7 +153,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions are kept, because every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-8.golden": goldenBroadcast(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-names.golden": goldenNames(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-8.golden": goldenBroadcast(), "snapshot-scarce.golden": goldenScarce(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-names.golden": goldenNames(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))
@@ -168,6 +168,12 @@ func TestGoldenSnapshot(t *testing.T) {
 func goldenBroadcast() *keyspace.State {
 	st := goldenModes()
 	st.SetBroadcast(keyspace.Broadcast{Number: 300, Committed: 7, Args: [][]byte{[]byte("FLUSHDB"), []byte("ASYNC")}, DB: 1, Fence: true})
+	return st
+}
+
+func goldenScarce() *keyspace.State {
+	st := goldenBroadcast()
+	st.SetMaxBacklog(4096)
 	return st
 }
 

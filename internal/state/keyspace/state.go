@@ -21,6 +21,7 @@ type State struct {
 	settings                  Settings
 	ownership                 Ownership
 	broadcast                 *Broadcast
+	maxBacklog                int
 	users                     userTree
 	scripts                   scriptTree
 	libraries                 *Libraries
