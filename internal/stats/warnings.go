@@ -32,6 +32,13 @@ type GroupWarning struct {
 	TrimsUnique string `json:"trims_unique,omitempty"`
 	// TrimsKeys is a retention limit of a compacted stream, which deletes latest entries too. It needs no group.
 	TrimsKeys string `json:"trims_keys,omitempty"`
+	// AwaitsMemory is set if the stream's index for COMPACTBY cannot grow, because memory is nearly full.
+	// With a group, it concerns that group's sub-queues.
+	AwaitsMemory bool `json:"awaits_memory,omitempty"`
+	// FullBy is REFUSE or REFUSEBYTES, if the stream has reached it and nothing will delete an entry. It needs no group.
+	FullBy string `json:"full_by,omitempty"`
+	// FiltersChanges is the COMPACTBY field, if the group filters on another one.
+	FiltersChanges display.Text `json:"filters_changes,omitempty"`
 }
 
 // MergeGroupWarnings sorts the warnings in place, and adds up those of a topic's shards.
@@ -46,6 +53,9 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		to.ReordersKey = cmp.Or(to.ReordersKey, from.ReordersKey)
 		to.TrimsUnique = cmp.Or(to.TrimsUnique, from.TrimsUnique)
 		to.TrimsKeys = cmp.Or(to.TrimsKeys, from.TrimsKeys)
+		to.AwaitsMemory = to.AwaitsMemory || from.AwaitsMemory
+		to.FullBy = cmp.Or(to.FullBy, from.FullBy)
+		to.FiltersChanges = cmp.Or(to.FiltersChanges, from.FiltersChanges)
 		to.ZeroLimits = cmp.Or(to.ZeroLimits, from.ZeroLimits)
 		to.StalledAgeLimits = cmp.Or(to.StalledAgeLimits, from.StalledAgeLimits)
 		to.RetentionBlockedBy = cmp.Or(to.RetentionBlockedBy, from.RetentionBlockedBy)

@@ -85,10 +85,11 @@ var checks = []check{
 		return when(n.SaveFailed, "failed to write its last snapshot",
 			"The write-ahead log keeps growing, and a restart will take longer. See the node's log for the cause.")
 	})},
-	{"memory-low", warning, eachNode(func(_ *Report, n *Node) Finding {
+	{"indexing-waits", warning, (*Report).checkWaitingIndexes},
+	{"memory-low", warning, eachNode(func(r *Report, n *Node) Finding {
 		return when(n.MemoryLow && n.Writes.State != WritesNoMemory,
 			"is using "+display.Bytes(n.Memory)+" of its "+display.Bytes(n.MaxMemory)+" memory limit",
-			"Trim streams or raise maxmemory.")
+			r.memoryRemedy())
 	})},
 	{"old-entries-behind", warning, eachNode(func(_ *Report, n *Node) Finding {
 		return when(n.ColdEntries.Behind >= maxPacksBehind,
@@ -111,6 +112,7 @@ var checks = []check{
 		return when(w.Parked > 0, "has "+display.Count(w.Parked, "parked job", "parked jobs"),
 			"They failed permanently. Retry or cancel them in the console or with millrace job, or set DEADLETTER to move them to a dead-letter queue.")
 	})},
+	{"stream-full", warning, (*Report).checkFullStreams},
 	{"retention-blocked", warning, (*Report).checkBlockedRetention},
 	{"age-limits-stalled", warning, (*Report).checkStalledAgeLimits},
 	{"compaction-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
@@ -151,6 +153,12 @@ var checks = []check{
 	{"node-tells-nothing", warning, eachNode(func(_ *Report, n *Node) Finding {
 		return when(n.State == "up" && !n.Known && !n.stalled(), "has not reported its status",
 			"It is starting or overloaded.")
+	})},
+	{"compaction-filtered", tolerated, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		field := w.FiltersChanges.Short()
+		return when(w.FiltersChanges != "", "filters a compacted stream on another field than "+field,
+			"If a key's later change or tombstone does not match, the group keeps the old value. Filter on "+field+
+				", or give all entries of a key the same value in the filtered field.")
 	})},
 	{"future-ids", tolerated, (*Report).checkFutureIDs},
 	{"link-slow", fault | tolerated, linksThatAre(fitness.Slow, unresponsive)},

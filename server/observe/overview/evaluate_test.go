@@ -102,6 +102,7 @@ func TestFindings(t *testing.T) {
 	type shop = *overview.Report
 	none := func(shop) {}
 	tested := map[overview.Kind]bool{"future-ids": true, "link-slow": true} // see TestFutureIDsAreNamedButHealthy, TestSlowLinksAndProbationAreHealthy
+	tested["compaction-filtered"] = true                                    // see TestFilterOnACompactedStreamIsNamedButHealthy
 	tested["snapshots-replaced"] = true                                     // see TestReplacedSnapshotsAreReportedForAnHour
 	for _, row := range []struct {
 		kind   overview.Kind
@@ -217,6 +218,15 @@ func TestFindings(t *testing.T) {
 		{"compaction-unordered", "s / g is a work queue on a compacted stream, but is not ordered by sku", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", ReordersKey: "sku"}}
 		}, none},
+		{"indexing-waits", "s waits for memory to finish indexing for COMPACTBY", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", AwaitsMemory: true}}
+		}, none},
+		{"indexing-waits", "s / g waits for memory to sort its backlog", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", AwaitsMemory: true}}
+		}, none},
+		{"stream-full", "s rejects new entries, because it has reached REFUSE and nothing deletes its finished ones", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", FullBy: "REFUSE"}}
+		}, none},
 		{"unique-trimmed", "s can lose new requests, because it has UNIQUEBY, and MAXLEN without ACKED", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", TrimsUnique: "MAXLEN"}}
 		}, none},
@@ -277,6 +287,28 @@ func TestFindings(t *testing.T) {
 		if !tested[kind] {
 			t.Errorf("%s has no row", kind)
 		}
+	}
+}
+
+func TestFilterOnACompactedStreamIsNamedButHealthy(t *testing.T) {
+	r := newShop(func(r *overview.Report) {
+		r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", FiltersChanges: "sku"}}
+	})
+	if text := findingsText(r); !strings.Contains(text, "s / g filters a compacted stream on another field than sku") {
+		t.Errorf("the findings are %q", text)
+	}
+	if !strings.HasPrefix(r.Sentence, "Healthy") {
+		t.Errorf("the summary is %q", r.Sentence)
+	}
+}
+
+func TestWaitingIndexGetsNoAdviceToTrim(t *testing.T) {
+	r := newShop(func(r *overview.Report) {
+		r.GroupWarnings = []stats.GroupWarning{{Stream: "s", AwaitsMemory: true}}
+		r.Nodes[0].MemoryLow = true
+	})
+	if text := findingsText(r); strings.Contains(strings.ToLower(text), "trim") {
+		t.Errorf("the findings are %q", text)
 	}
 }
 

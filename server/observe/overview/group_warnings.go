@@ -61,6 +61,20 @@ func (r *Report) checkBlockedRetention() {
 	}
 }
 
+func (r *Report) checkFullStreams() {
+	for _, w := range r.GroupWarnings {
+		if w.FullBy == "" || w.RetentionBlockedBy != "" { // that warning names the cause
+			continue
+		}
+		r.add(Finding{
+			About: w.Stream.Short(), Database: w.Database, Stream: w.Stream,
+			Says: "rejects new entries, because it has reached " + w.FullBy + " and nothing deletes its finished ones",
+			More: "Use XQ.ALTER to raise " + w.FullBy + ". For a queue, set MAXLEN 0 ACKED instead, which deletes the entries that all groups have acknowledged. " +
+				"On a compacted stream, that would delete every key.",
+		})
+	}
+}
+
 func (r *Report) checkTrimmedUnique() {
 	for _, w := range r.GroupWarnings {
 		if w.TrimsUnique != "" {
@@ -85,4 +99,32 @@ func (r *Report) checkStalledAgeLimits() {
 				"and switch to a new stream. Until then, MAXLEN or MAXBYTES can limit this one by deleting its oldest entries.",
 		})
 	}
+}
+
+func (r *Report) checkWaitingIndexes() {
+	for _, w := range r.GroupWarnings {
+		if !w.AwaitsMemory {
+			continue
+		}
+		f := Finding{
+			About: w.Stream.Short(), Database: w.Database, Stream: w.Stream, Group: w.Group,
+			Says: "waits for memory to finish indexing for COMPACTBY",
+			More: "Writes continue, but nothing is compacted, and XQ.LATEST fails. Raise maxmemory, and indexing resumes. " +
+				"To free the index instead, use XQ.ALTER to UNSET COMPACTBY.",
+		}
+		if w.Group != "" {
+			f.About = groupName(w.Stream, w.Group)
+			f.Says = "waits for memory to sort its backlog"
+			f.More = "Writes continue, but the group selects only among its oldest jobs. Raise maxmemory, and sorting resumes."
+		}
+		r.add(f)
+	}
+}
+
+// memoryRemedy does not advise trimming if an index has used the memory: that would delete keys or jobs.
+func (r *Report) memoryRemedy() string {
+	if slices.ContainsFunc(r.GroupWarnings, func(w stats.GroupWarning) bool { return w.AwaitsMemory }) {
+		return "Raise maxmemory."
+	}
+	return "Trim streams or raise maxmemory."
 }

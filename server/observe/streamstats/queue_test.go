@@ -90,6 +90,30 @@ func TestRetentionThatCannotTakeEffectIsReported(t *testing.T) {
 	}
 }
 
+func TestStreamThatStaysFullIsReported(t *testing.T) {
+	const finished = "\nALL c\nXACK jobs g 1 2\n~"
+	for lines, want := range map[string]string{
+		"XQ.SET jobs REFUSE 2":                                       "",
+		"XQ.SET jobs REFUSE 2\nALL c":                                "",
+		"XQ.SET jobs REFUSE 3" + finished:                            "",
+		"XQ.SET jobs REFUSE 2 MAXLEN 0 ACKED" + finished:             "",
+		"XQ.SET jobs REFUSE 2 MAXAGE 9000000000000" + finished:       "",
+		"XQ.SET jobs REFUSE 2" + finished:                            "REFUSE",
+		"XQ.SET jobs REFUSEBYTES 1 MAXLEN 9" + finished:              "REFUSEBYTES",
+		"XQ.SET jobs REFUSE 2 COMPACTBY k\nXGROUP DESTROY jobs g\n~": "REFUSE",
+	} {
+		m := queueWith(t, feature.Newest, "", "ab")
+		m.expect(t, lines)
+		got := ""
+		for _, w := range (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, FixedLimits: true, MayLag: aMinute}) {
+			got += w.FullBy
+		}
+		if got != want {
+			t.Errorf("%q: full by %q, want %q", lines, got, want)
+		}
+	}
+}
+
 func TestAgeLimitsThatCannotTakeEffectAreReported(t *testing.T) {
 	const micros = "\nXADD jobs 1799000000000000-0 k a"
 	const expire = "\nXQ.ALTER jobs GROUP g DEADLETTER 5 {jobs}.dead EXPIRE 900000"

@@ -102,6 +102,7 @@ func (s *summary) add(o *summary) {
 type childSummaries struct {
 	lagSetting string
 	level      uint32
+	maxBacklog int
 	versions   [keyspace.Fanout]uint64
 	of         [keyspace.Fanout]*summary
 }
@@ -221,8 +222,8 @@ func (z *summarizer) find(name string) *keyspace.StreamValue {
 // children returns the summaries of a subtree's children, and updates its cache.
 func (z *summarizer) children(t keyspace.Subtree) [keyspace.Fanout]*summary {
 	old, _ := t.Cache().Load().(*childSummaries)
-	c := childSummaries{lagSetting: z.LagSetting, level: z.view.Level()}
-	usable := old != nil && old.lagSetting == c.lagSetting && old.level == c.level
+	c := childSummaries{lagSetting: z.LagSetting, level: z.view.Level(), maxBacklog: z.view.State().MaxBacklog()}
+	usable := old != nil && old.lagSetting == c.lagSetting && old.level == c.level && old.maxBacklog == c.maxBacklog
 	worthCaching := false // leaves without streams are cheap to check
 	for i := range c.of {
 		child := t.Child(i)

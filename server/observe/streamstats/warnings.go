@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -50,14 +51,21 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 			fn(w)
 		}
 	}
-	s := streamOf(k)
+	s, maxBacklog := streamOf(k), z.view.State().MaxBacklog()
 	report("", stats.GroupWarning{
 		ZeroLimits:         strings.Join(commands.ZeroLimits(s.Retention()), " "),
 		RetentionBlockedBy: retentionBlockedBy(s),
+		FullBy:             fullBy(s),
 		StalledAgeLimits:   strings.Join(stalledAgeLimits(s), " "),
+		AwaitsMemory:       commands.IndexAwaitsMemory(s, maxBacklog),
 	})
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		report(name, stats.GroupWarning{Parked: g.Parked(), Outdated: z.view.IsOutdated(s, g), ReordersKey: reorderedKey(s, g.Policy())})
+		report(name, stats.GroupWarning{
+			Parked:       g.Parked(),
+			Outdated:     z.view.IsOutdated(s, g),
+			ReordersKey:  reorderedKey(s, g.Policy()),
+			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
+		})
 		return true
 	})
 	if x := s.Index(); x != nil && x.Unique {
@@ -67,6 +75,9 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 	} else if x != nil {
 		group, holds := x.Holder()
 		report(group, stats.GroupWarning{HoldsCompaction: holds && s.Group([]byte(group)) != nil})
+		if group, filters := s.FiltersBesides(x.CompactBy); filters {
+			report(group, stats.GroupWarning{FiltersChanges: display.Text(x.CompactBy)})
+		}
 		report("", stats.GroupWarning{TrimsKeys: firstLimit(s.Retention())})
 	}
 }
@@ -79,7 +90,7 @@ func reorderedKey(s *keyspace.StreamValue, p *groups.Policy) display.Text {
 	}
 	byKey := p.Ordered && p.OrderBy == x.CompactBy
 	sequential := p.Exclusive && !p.Ordered
-	if byKey || sequential {
+	if byKey || sequential || broken.Is(broken.ReorderingUnreported) {
 		return ""
 	}
 	return display.Text(x.CompactBy)
@@ -101,6 +112,9 @@ func firstLimit(r *keyspace.Retention) string {
 
 // limitOfUnread returns GroupWarning.TrimsUnique. MAXAGE is harmless: a job stops absorbing requests at half of it.
 func limitOfUnread(r *keyspace.Retention) string {
+	if broken.Is(broken.LostRequestsUnreported) {
+		return ""
+	}
 	if limit := firstLimit(r); limit != "" && limit != "MAXAGE" && !r.Acked {
 		return limit
 	}
@@ -114,10 +128,9 @@ func retentionBlockedBy(s *keyspace.StreamValue) string {
 		return ""
 	}
 	byLength, byBytes, byAge := r.MaxLen >= 0, r.MaxBytes >= 0, r.MaxAge >= 0
-	exceeds := byLength && s.Len() > uint64(r.MaxLen) || byBytes && s.EntryBytes() > r.MaxBytes || byAge && s.Len() > 0
 	reachable := byAge || byLength && (r.Refuse == 0 || r.Refuse > r.MaxLen) || byBytes && (r.RefuseBytes == 0 || r.RefuseBytes > r.MaxBytes)
 	switch {
-	case r.Acked && exceeds && s.NumGroups() == 0:
+	case r.Acked && willExceed(s, r) && s.NumGroups() == 0:
 		return "ACKED"
 	case byLength && !reachable:
 		return "REFUSE"
@@ -125,4 +138,35 @@ func retentionBlockedBy(s *keyspace.StreamValue) string {
 		return "REFUSEBYTES"
 	}
 	return ""
+}
+
+// willExceed reports whether a stream exceeds a retention limit, or will without further entries.
+func willExceed(s *keyspace.StreamValue, r *keyspace.Retention) bool {
+	tooLong := r.MaxLen >= 0 && s.Len() > uint64(r.MaxLen)
+	tooLarge := r.MaxBytes >= 0 && s.EntryBytes() > r.MaxBytes
+	return tooLong || tooLarge || (r.MaxAge >= 0 && s.Len() > 0)
+}
+
+// fullBy returns GroupWarning.FullBy. The settings alone do not tell, because workers may delete their jobs.
+func fullBy(s *keyspace.StreamValue) string {
+	option := commands.RefusedBy(s)
+	if option == "" || willExceed(s, s.Retention()) || !isSettled(s) {
+		return ""
+	}
+	return option
+}
+
+// isSettled reports whether the groups and compaction have finished with all entries. Otherwise, or if a
+// stream has neither, a full stream is ordinary backpressure.
+func isSettled(s *keyspace.StreamValue) bool {
+	settled := s.NumGroups() > 0
+	if x := s.Index(); x != nil && x.Compacts {
+		n := x.Stats(s.Stream)
+		settled = n.Replaced+n.Tombstones+n.Unindexed == 0
+	}
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		settled = settled && g.Len() == 0 && lagBound(s, g) == 0
+		return settled
+	})
+	return settled
 }
