@@ -64,6 +64,7 @@ func searches() ([]search, error) {
 			{pkgDir: "replication", run: "^TestStoresFailAndMessagesAreLate$", args: "-fault-seed=% -fault-seeds=4"},
 			{pkgDir: "integration/sim", run: "^TestRaftFaultsDuringMembershipChanges$", args: "-seed=%"},
 		}},
+		{"pairs of queue settings", []test{{pkgDir: "integration/settings", run: "^TestEachPair", args: "-seed=% -seeds=10"}}},
 		{"topics", []test{
 			{pkgDir: "integration/sim", run: "^TestTopic(UnderFaults|WhileShardsMove|ThroughAnUpgrade)$", args: "-seed=% -faults=8"},
 			{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5 -topics"},
