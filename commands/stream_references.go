@@ -142,11 +142,10 @@ func dropParked(c *Call, s *keyspace.StreamValue, from, to streams.ID) {
 	if c.Level < feature.DeletedParked {
 		return
 	}
-	s.EachGroup(func(name string, g *groups.Group) bool {
-		for _, id := range g.ParkedBetween(from, to) {
+	for _, name := range s.ParkingGroups() {
+		for _, id := range s.Group([]byte(name)).ParkedBetween(from, to) {
 			s.GroupForWrite([]byte(name)).Ack(id)
 			retainLater(c, s)
 		}
-		return true
-	})
+	}
 }

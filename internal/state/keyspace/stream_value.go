@@ -31,6 +31,7 @@ type StreamValue struct {
 	requestedAt   int64           // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64           // its time in the database's maintenance queue; 0 if it is not queued
 	outdated      bool            // a group needs an upgrade
+	noneParked    bool            // no group had a parked job at the last ParkingGroups, and none has changed since
 	noted         bool            // the stream is in State.changes
 	removed       bool            // no longer part of the state
 }
@@ -147,9 +148,25 @@ func (s *StreamValue) GroupForWrite(name []byte) *groups.Group {
 		g = &heldGroup{name: g.name, group: g.group.Clone(), epoch: s.epoch, bytes: g.bytes}
 		s.groups[i] = g
 	}
-	s.db.state.changed = true
+	s.db.state.changed, s.noneParked = true, false
 	s.db.state.noteGroup(s, g)
 	return g.group
+}
+
+// ParkingGroups returns the groups that have parked jobs. The stream must be writable. While no group has any or
+// changes, it does not visit them, so that an XADD with a trim need not.
+func (s *StreamValue) ParkingGroups() (names []string) {
+	s.assertWritable()
+	if s.noneParked {
+		return nil
+	}
+	for _, g := range s.groups {
+		if g.group.Parked() > 0 {
+			names = append(names, g.name)
+		}
+	}
+	s.noneParked = names == nil
+	return names
 }
 
 // CreateGroup adds a group, replacing any with the same name. The stream takes ownership of the group.
@@ -157,7 +174,7 @@ func (s *StreamValue) CreateGroup(name []byte, group *groups.Group) {
 	s.DropGroup(name)
 	i, _ := s.search(name)
 	g := &heldGroup{name: string(name), group: group, epoch: s.epoch}
-	s.groups = slices.Insert(s.groups, i, g)
+	s.groups, s.noneParked = slices.Insert(s.groups, i, g), false
 	s.CloseJobs(group.LastID())
 	s.db.state.changed = true
 	s.db.state.noteGroup(s, g)
