@@ -50,6 +50,12 @@ const (
 	ReorderingUnreported   = "reordering-unreported"
 	LostRequestsUnreported = "lost-requests-unreported"
 
+	// server/observe/overview
+	CopiesNotNamed = "copies-not-named"
+
+	// server/partitions
+	SnapshotsNotRechecked = "snapshots-not-rechecked"
+
 	// server/routing
 	HeldRequestsOvertake = "held-requests-overtake"
 	UnorderedBroadcasts  = "unordered-broadcasts"

@@ -45,7 +45,7 @@ func (l *Log) Term(index uint64) (term uint64, known bool) {
 			return info.Term, true
 		}
 	}
-	return 0, false
+	return l.snapshots.store.LostTerm(index)
 }
 
 // Differs reports whether this replica is known to have an entry at index with a different term.

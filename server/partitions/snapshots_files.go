@@ -7,16 +7,23 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/broken"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
-// checkFilesEvery is how often the node checks that its snapshot files still exist.
-const checkFilesEvery = 5 * time.Second
+const (
+	// checkFilesEvery is how often the node checks that its snapshot files are unchanged.
+	checkFilesEvery = 5 * time.Second
+	// A failing disk changes no metadata, so the node also reads its newest snapshots: every
+	// scrubEvery, but at most scrubRate bytes per second on average.
+	scrubEvery = 20 * time.Second
+	scrubRate  = 1 << 20
+)
 
 // fileWatch tracks the snapshot files that were deleted or damaged while the node was running. Its
 // fields are atomic, because health checks must not wait for a store.
 type fileWatch struct {
-	checked    atomic.Int64 // when the files were last checked, in ns since Options.Started
 	found      atomic.Pointer[time.Time]
 	unreplaced atomic.Bool
 }
@@ -41,16 +48,32 @@ func (s *Snapshotter) stores() (all []*snapshot.Store) {
 	return all
 }
 
-func (s *Snapshotter) checkFilesIfDue(ctx context.Context) {
-	now := time.Since(s.set.o.Started)
-	if now-time.Duration(s.files.checked.Load()) >= checkFilesEvery {
-		s.files.checked.Store(int64(now))
+// watchFiles looks for lost snapshots until ctx ends. Run replaces them.
+func (s *Snapshotter) watchFiles(ctx context.Context) {
+	scrubbed := time.Now()
+	for syncx.Sleep(ctx, checkFilesEvery) {
 		s.checkFiles(ctx, (*snapshot.Store).CheckFiles)
+		if time.Since(scrubbed) >= s.scrubInterval() {
+			s.checkFiles(ctx, (*snapshot.Store).RecheckNewest)
+			scrubbed = time.Now()
+		}
 	}
+}
+
+func (s *Snapshotter) scrubInterval() time.Duration {
+	var total int64
+	for _, pt := range s.set.All() {
+		_, size := pt.snapshots.Newest()
+		total += size
+	}
+	return max(scrubEvery, time.Duration(total/scrubRate)*time.Second)
 }
 
 // checkFiles runs a check on each store, and reports the snapshots that it finds lost.
 func (s *Snapshotter) checkFiles(ctx context.Context, check func(*snapshot.Store, context.Context) []error) {
+	if broken.Is(broken.SnapshotsNotRechecked) {
+		return
+	}
 	for _, store := range s.stores() {
 		lost := errors.Join(check(store, ctx)...)
 		if lost == nil || !slices.Contains(s.stores(), store) { // a dropped replica's files are deleted

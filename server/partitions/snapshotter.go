@@ -63,6 +63,9 @@ func newSnapshotter(set *Set) *Snapshotter {
 // Run verifies the snapshots that startup has not read. It then takes the snapshots that are due, and those that clients ask for.
 func (s *Snapshotter) Run(ctx context.Context) {
 	s.verifyOlder(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	watcher.Go(func() { s.watchFiles(ctx) })
 	tick := time.NewTicker(snapshotCheck)
 	defer tick.Stop()
 	var failed time.Time // when a snapshot that was due last failed
@@ -89,7 +92,6 @@ func (s *Snapshotter) Run(ctx context.Context) {
 		// if the disk is full.
 		s.logFailure(ctx, s.collect())
 		s.disk.SaveLostPacks()
-		s.checkFilesIfDue(ctx)
 		if time.Since(failed) < snapshotAgain {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"time"
 
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -22,9 +23,10 @@ type Reader struct {
 	err  error // returned by every later Next
 
 	// Set when the Reader comes from a Store.
-	store *Store
-	name  name
-	state *fileState
+	store    *Store
+	name     name
+	state    *fileState
+	modified time.Time // of the file, when it was opened
 }
 
 // NewReader reads a snapshot of size bytes in raw form. It reads ahead, but consumes exactly size bytes from r if the snapshot is
@@ -85,12 +87,14 @@ func (r *Reader) buffer(n int) []byte {
 	return r.buf[:n:n]
 }
 
-// Raw returns a reader for the whole file from its first byte, independent of Next. The receiver must verify the bytes. Closing the
-// result closes r. Raw works only for a Reader from a Store, because other Readers have no file.
+// Raw returns a reader for the whole file from its first byte, independent of Next. The receiver must verify the bytes, and the next
+// CheckFiles verifies the file. Closing the result closes r.
+// Raw works only for a Reader from a Store, because other Readers have no file.
 func (r *Reader) Raw() io.ReadCloser {
 	if r.file == nil {
 		return rawReader{errReader{ErrClosed}, r}
 	}
+	r.state.sent.Store(true)
 	return rawReader{io.NewSectionReader(r.file, 0, r.size), r}
 }
 

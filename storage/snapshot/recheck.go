@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"syscall"
+	"time"
 
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -12,13 +13,13 @@ import (
 // A file that was verified can still be deleted or damaged from outside the process. It is then
 // lost: Damaged reports it in place of List, until newer snapshots displace it.
 
-// CheckFiles looks for usable snapshots whose files have disappeared or changed in size, and
-// returns the error of each. It reads no other file.
+// CheckFiles verifies the usable snapshots whose files have disappeared, were modified, or were sent
+// to another node, and returns the error of each damaged one. It reads no other file.
 func (s *Store) CheckFiles(ctx context.Context) (lost []error) {
 	for _, one := range s.usable() {
 		stat, err := s.fs.Stat(s.path(one.name, fileSuffix))
-		changed := err == nil && stat.Size() != one.bytes
-		if changed || errors.Is(err, fs.ErrNotExist) {
+		changed := err == nil && (stat.Size() != one.bytes || !stat.ModTime().Equal(one.modified))
+		if one.state.sent.Swap(false) || changed || errors.Is(err, fs.ErrNotExist) {
 			lost = append(lost, s.recheck(ctx, one)...)
 		}
 	}
@@ -54,6 +55,19 @@ func (s *Store) NeedsReplacement() bool {
 	return false
 }
 
+// LostTerm returns the term of a lost snapshot whose last entry has this index. The log may lack
+// that entry, and the snapshot that replaces the lost one needs its term.
+func (s *Store) LostTerm(index uint64) (term uint64, known bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for n, k := range s.files {
+		if k.lost && n.index == index {
+			return n.term, true
+		}
+	}
+	return 0, false
+}
+
 // DeleteLost deletes what is left of the lost snapshots. It is for a group that restarts from an
 // earlier index, whose new snapshots would not displace them.
 func (s *Store) DeleteLost() (err error) {
@@ -72,8 +86,20 @@ func (s *Store) DeleteLost() (err error) {
 }
 
 type usableFile struct {
-	name  name
-	bytes int64
+	name     name
+	bytes    int64
+	modified time.Time
+	state    *fileState
+}
+
+// modTime returns a file's modification time. After an error it returns the zero time, so that
+// CheckFiles verifies the file.
+func (s *Store) modTime(path string) time.Time {
+	stat, err := s.fs.Stat(path)
+	if err != nil {
+		return time.Time{}
+	}
+	return stat.ModTime()
 }
 
 // usable returns the files that were verified, newest first.
@@ -82,7 +108,7 @@ func (s *Store) usable() (files []usableFile) {
 	defer s.mu.Unlock()
 	for _, n := range s.newestFirstLocked() {
 		if k := s.files[n]; k.good {
-			files = append(files, usableFile{n, k.info.Bytes})
+			files = append(files, usableFile{n, k.info.Bytes, k.modified, k})
 		}
 	}
 	return files
@@ -95,13 +121,16 @@ func (s *Store) recheck(ctx context.Context, one usableFile) []error {
 		err = r.scan.verify(ctx)
 		_ = r.Close() // it was only read
 	}
-	if !showsLoss(err) {
-		return nil
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := s.files[one.name]
 	if k == nil || !k.good { // the store has removed it, or a concurrent call has reported it
+		return nil
+	}
+	if err == nil {
+		k.modified = r.modified
+	}
+	if !showsLoss(err) {
 		return nil
 	}
 	k.good, k.lost, k.err = false, true, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/millrace-io/millrace/storage/steps"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -45,6 +46,10 @@ type fileState struct {
 	err  error // why the file is unusable; corruption is permanent, and other errors are retried
 	// lost is set if the file was usable, and CheckFiles or RecheckNewest has found that it no longer is.
 	lost bool
+	// modified is the file's modification time when it was last verified.
+	modified time.Time
+	// sent is set if the file was read in raw form, and so unchecked, since it was last verified.
+	sent atomic.Bool
 	// verifying is set while a goroutine verifies the file. Others wait for its result.
 	verifying bool
 	// readers counts the open Readers of the file.
@@ -145,10 +150,11 @@ func (s *Store) publish(w *Writer) error {
 		w.temp = final
 		return err
 	}
+	modified := s.modTime(final)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.reserved, w.name)
-	s.files[w.name] = &fileState{good: true, info: Info{ID: w.ID(), Meta: w.meta, Bytes: w.out.Size()}}
+	s.files[w.name] = &fileState{good: true, modified: modified, info: Info{ID: w.ID(), Meta: w.meta, Bytes: w.out.Size()}}
 	return nil
 }
 
@@ -238,6 +244,6 @@ func (s *Store) open(n name) (*Reader, error) {
 		f.Close()
 		return nil, err
 	}
-	r.file = f
+	r.file, r.modified = f, s.modTime(path)
 	return r, nil
 }

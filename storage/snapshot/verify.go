@@ -154,6 +154,7 @@ func (s *Store) markVerified(r *Reader) {
 func (s *Store) recordResultLocked(k *fileState, n name, r *Reader, err error) {
 	if r != nil {
 		k.info = Info{ID: n.String(), Meta: r.meta, Bytes: r.size}
+		k.modified = r.modified
 	}
 	if err == nil && (k.info.Index != n.index || k.info.Term != n.term) {
 		err = &CorruptionError{Path: s.path(n, fileSuffix), Reason: "index or term does not match the file name"}
