@@ -4,19 +4,36 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+
+	"github.com/millrace-io/millrace/server/partitions/tiered"
 )
+
+// lostScope returns the nodes and partitions of the cluster. Each node of a standby repairs itself.
+func (n *Node) lostScope() tiered.Scope {
+	scope := tiered.Scope{Self: n.start.origin.Node}
+	if n.membership == nil || n.partitions.Follows() {
+		return scope
+	}
+	state := n.membership.Cluster.Meta.State()
+	for _, member := range state.Nodes() {
+		if member.ID != scope.Self {
+			scope.Others = append(scope.Others, member.ID)
+		}
+	}
+	for _, partition := range state.Layout() {
+		scope.Partitions = append(scope.Partitions, partition.Number)
+	}
+	return scope
+}
 
 // LostEntries implements commands.Operator.
 func (no node) LostEntries(verify bool) ([]byte, error) {
-	packer := no.n.partitions.Packer
-	if verify {
-		ctx, cancel := no.n.life.untilStopped(context.Background())
-		defer cancel()
-		if packer.VerifyAll(ctx) != nil {
-			return nil, errors.New("the node is stopping")
-		}
+	ctx, cancel := no.n.life.untilStopped(context.Background())
+	defer cancel()
+	lost, err := no.n.partitions.Packer.Lost(ctx, no.n.lostScope(), verify)
+	if err != nil {
+		return nil, errors.New("the node is stopping")
 	}
-	lost := packer.Lost()
 	if lost.Entries > 0 {
 		report := no.n.collector.Report()
 		lost.Copies = report.CopiesOfLost()
@@ -30,20 +47,8 @@ func (no node) DropLost(digest string) (entries uint64, err error) {
 	if n.partitions.Follows() {
 		return 0, errors.New("READONLY a standby cannot delete entries: it restores them from the archive")
 	}
-	var others []uint64
-	if n.membership != nil {
-		for _, member := range n.membership.Cluster.Meta.State().Nodes() {
-			if member.ID != n.start.origin.Node {
-				others = append(others, member.ID)
-			}
-		}
-	}
 	ctx, cancel := n.life.untilStopped(context.Background())
 	defer cancel()
 	defer n.collector.Forget() // or health would still ask for this command
-	dropped, err := n.partitions.Packer.DropLost(ctx, digest, others)
-	if dropped.Entries > 0 {
-		n.logger.Warn("lost entries were deleted on request", "code", "pack-entries-dropped", "entries", dropped.Entries, "ranges", len(dropped.Ranges))
-	}
-	return dropped.Entries, err
+	return n.partitions.Packer.DropLost(ctx, n.lostScope(), digest)
 }

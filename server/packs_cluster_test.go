@@ -326,7 +326,8 @@ func TestDropNeedsEveryNodeToHaveLostTheEntries(t *testing.T) {
 	client := c.dial(0)
 	drop := func() string {
 		wantLost(t, client, "XRANGE s - + COUNT 1")
-		return fmt.Sprint(client.Do(t, "MILLRACE LOST DROP "+c.nodes[0].partitions.Packer.Lost().Digest))
+		lost := must.Get(c.nodes[0].partitions.Packer.Lost(t.Context(), c.nodes[0].lostScope(), false))(t)
+		return fmt.Sprint(client.Do(t, "MILLRACE LOST DROP "+lost.Digest))
 	}
 	if reply := drop(); !strings.Contains(reply, "may have a copy") {
 		t.Errorf("while a node is down: %s", reply)

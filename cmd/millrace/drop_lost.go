@@ -17,11 +17,11 @@ import (
 func newDropLost() *cobra.Command {
 	own := newFlagGroup("Deletion")
 	yes := own.Flags.BoolP("yes", "y", false, "do not ask for confirmation")
-	known := own.Flags.Bool("known", false, "delete only the entries that the node has already found lost, without reading all pack files")
+	known := own.Flags.Bool("known", false, "delete only the entries that are already known to be lost, without reading all pack files")
 	cmd := clusterCommand(&cobra.Command{
 		Use:   "drop-lost",
 		Short: "Delete the cold entries that damaged pack files have made unreadable",
-		Long: "Read all pack files of a running node, list the entries that no node can read, and delete them after confirmation.\n" +
+		Long: "Read all pack files of a running node or cluster, list the entries that no node can read, and delete them after confirmation.\n" +
 			"If the archive or a backup may have them, the command first explains how to get them back.\n" +
 			"No other entry is deleted, and no consumer group moves. Afterwards reads, trimming and backups work again.\n" +
 			"In a cluster, all nodes must be up. See \"Damaged cold entries\" in the manual.",
@@ -46,12 +46,15 @@ func dropLost(c *redisconn.Conn, cmd *cobra.Command, yes, known bool) error {
 		return fmt.Errorf("decode the list of lost entries: %w", err)
 	}
 	out := cmd.OutOrStdout()
+	for _, r := range lost.Ranges {
+		fmt.Fprintf(out, "lost: %s of stream %q in database %d\n", r.IDs(), string(r.Stream), r.Database)
+	}
+	if err := lost.Incomplete(); err != nil {
+		return err
+	}
 	if lost.Entries == 0 {
 		_, err := fmt.Fprintln(out, "this node knows of no lost entries")
 		return err
-	}
-	for _, r := range lost.Ranges {
-		fmt.Fprintf(out, "lost: %s of stream %q in database %d\n", r.IDs(), string(r.Stream), r.Database)
 	}
 	entries := display.Count(int(lost.Entries), "entry", "entries")
 	if slices.ContainsFunc(lost.Ranges, func(r stats.LostRange) bool { return r.InLog }) {

@@ -38,6 +38,16 @@ type LostList struct {
 	Digest  string      `json:"digest"` // identifies the ranges
 	// Copies names the copies of the entries outside the cluster, and how to get the entries back.
 	Copies string `json:"copies,omitempty"`
+	// Unchecked lists the partitions of which no replica has responded.
+	Unchecked []uint32 `json:"unchecked_partitions,omitempty"`
+}
+
+// Incomplete returns an error if the list does not cover all partitions.
+func (l LostList) Incomplete() error {
+	if len(l.Unchecked) == 0 {
+		return nil
+	}
+	return fmt.Errorf("no node has checked partition %d: start its nodes, or upgrade them to Millrace 0.8, and run the command again", l.Unchecked[0])
 }
 
 // NewLostList returns the list of some ranges.

@@ -3,6 +3,7 @@ package tiered
 import (
 	"time"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/storage/packs"
 )
@@ -23,6 +24,29 @@ var prefetchPacks = rpc.Method[prefetchRequest, rpc.None]{Name: "tiered.Prefetch
 
 // damagedRanges returns the parts of a pack's entries that the called node cannot read. Version 0.6.0 lacks it.
 var damagedRanges = rpc.Method[packs.Key, damageResponse]{Name: "tiered.DamagedRanges", Timeout: time.Minute}
+
+// lostWithin allows for reading a whole disk. A lost link is noticed sooner.
+const lostWithin = 24 * time.Hour
+
+// The steps of MILLRACE LOST on each node. Version 0.7.0 lacks them.
+var (
+	listLost    = rpc.Method[listRequest, []groupLosses]{Name: "tiered.ListLost", Timeout: lostWithin, Stage: rpc.Serving}
+	dropLost    = rpc.Method[dropRequest, rpc.None]{Name: "tiered.DropLost", Timeout: lostWithin, Stage: rpc.Serving}
+	salvageLost = rpc.Method[rpc.None, rpc.None]{Name: "tiered.SalvageLost", Timeout: lostWithin, Stage: rpc.Serving}
+)
+
+type listRequest struct{ Verify bool }
+
+type groupLosses struct {
+	Group uint32
+	Lost  stats.LostList
+}
+
+type dropRequest struct {
+	Digests map[uint32]string // by Raft group
+	Others  []uint64          // the nodes that must confirm that they have no copy
+	DryRun  bool
+}
 
 type damageResponse struct{ Ranges []damagedRange }
 

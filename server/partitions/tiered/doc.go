@@ -4,7 +4,7 @@
 // (peers.go, repair.go). From feature level 4, packs are shared by streams, and are read and cached by the block. The space of deleted
 // blocks is reclaimed by moving the other blocks to new packs (rewrite.go). Writes wait while packing is behind (backpressure.go).
 // A damaged pack without a copy is lost: the log declares it (losses.go), a survey names its entries (lost_survey.go), and an operator
-// can delete those (lost_drop.go).
+// can delete those (lost_drop.go) through any node (lost_cluster.go).
 //
 // Invariants:
 //

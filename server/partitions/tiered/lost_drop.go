@@ -11,24 +11,25 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/feature"
-	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
+	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/storage/packs"
 )
 
-// salvageWithin is how long DropLost waits for the leaders to move the intact blocks out of the lost packs.
+// salvageWithin is how long a deletion waits for the leaders to move the intact blocks out of the lost packs.
 const salvageWithin = 30 * time.Second
 
 var (
 	errLossesChanged = errors.New("the lost entries have changed since they were listed: run the command again")
+	errLossesRemain  = errors.New("some lost entries remain, because their streams have changed or more damage was found: run the command again")
 	errNotSalvaged   = errors.New("the lost entries are deleted, but backups fail until the rest of their packs is rewritten: " +
 		"check millrace health for a full disk or a missing leader")
 )
 
-// VerifyAll reads all pack files, and waits until each damaged pack is repaired or lost, for at most salvageWithin.
-func (p *Packer) VerifyAll(ctx context.Context) error {
+// verifyAll reads all pack files, and waits until each damaged pack is repaired or lost, for at most salvageWithin.
+func (p *Packer) verifyAll(ctx context.Context) error {
 	s := p.store
 	s.Verify(func(packs.File) bool { return ctx.Err() == nil })
 	for _, d := range s.damaged.list() {
@@ -51,9 +52,20 @@ func (p *Packer) VerifyAll(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Lost verifies the known losses, and lists the entries in them.
-func (p *Packer) Lost() stats.LostList {
-	return stats.NewLostList(p.verifiedSurvey().ranges(math.MaxInt))
+// listOwn verifies the known losses, and lists the lost entries of each replica that serves clients.
+func (p *Packer) listOwn(ctx context.Context, q listRequest) (all []groupLosses, err error) {
+	if q.Verify {
+		if err := p.verifyAll(ctx); err != nil {
+			return nil, err
+		}
+	}
+	s := p.verifiedSurvey()
+	for _, r := range p.all() {
+		if r.partition.Serving() {
+			all = append(all, groupLosses{r.group, s.of(r.group).list()})
+		}
+	}
+	return all, nil
 }
 
 func (p *Packer) verifiedSurvey() *survey {
@@ -62,29 +74,35 @@ func (p *Packer) verifiedSurvey() *survey {
 	return p.survey()
 }
 
-// DropLost deletes the entries that Lost has listed under a digest, and returns that list. It first
-// makes sure that neither the archive nor any of the other nodes has them.
-func (p *Packer) DropLost(ctx context.Context, digest string, others []uint64) (stats.LostList, error) {
-	s := p.verifiedSurvey()
-	list := stats.NewLostList(s.ranges(math.MaxInt))
-	switch {
-	case list.Digest != digest:
-		return stats.LostList{}, errLossesChanged
-	case list.Entries == 0:
-		return list, p.awaitSalvage(ctx)
-	}
-	for record, blocks := range s.blocks {
-		if err := p.store.confirmLost(ctx, record.Key(), blocks, others); err != nil {
-			return stats.LostList{}, fmt.Errorf("nothing was deleted: %w", err)
+// dropOwn deletes the entries that listOwn has listed under some digests. It first makes sure that
+// neither the archive nor any of the other nodes has them.
+func (p *Packer) dropOwn(ctx context.Context, q dropRequest) (none rpc.None, err error) {
+	all := p.verifiedSurvey()
+	var runs []lostRun
+	for group, digest := range q.Digests {
+		s := all.of(group)
+		if s.list().Digest != digest {
+			return none, errLossesChanged
 		}
+		for record, blocks := range s.blocks {
+			if err := p.store.confirmLost(ctx, record.Key(), blocks, q.Others); err != nil {
+				return none, err
+			}
+		}
+		runs = append(runs, s.runs...)
+	}
+	if q.DryRun {
+		return none, nil
 	}
 	if err := p.o.Node.Allows(feature.LostJobs, "MILLRACE LOST DROP"); err != nil {
-		return stats.LostList{}, err
+		return none, err
 	}
-	if err := p.drop(ctx, s.runs); err != nil {
-		return stats.LostList{}, err
+	if err := p.drop(ctx, runs); err != nil {
+		return none, err
 	}
-	return list, p.awaitSalvage(ctx)
+	dropped := (&survey{runs: runs}).list()
+	p.o.Logger.Warn("lost entries were deleted on request", "code", "pack-entries-dropped", "entries", dropped.Entries, "ranges", len(runs))
+	return none, nil
 }
 
 func (p *Packer) drop(ctx context.Context, runs []lostRun) error {
@@ -106,21 +124,22 @@ func (p *Packer) drop(ctx context.Context, runs []lostRun) error {
 	return nil
 }
 
-// awaitSalvage blocks until no stream uses a lost pack.
-func (p *Packer) awaitSalvage(ctx context.Context) error {
+// awaitSalvage blocks until no stream uses a lost pack. The replicas may have yet to apply a deletion.
+func (p *Packer) awaitSalvage(ctx context.Context, _ rpc.None) (none rpc.None, err error) {
 	ctx, cancel := context.WithTimeout(ctx, salvageWithin)
 	defer cancel()
 	for pause := pollBusy; ; pause = min(2*pause, pollSeldom) {
 		s := p.survey()
-		switch {
-		case len(s.runs) > 0:
-			return errors.New("some lost entries remain, because their streams have changed or more damage was found: run the command again")
-		case !s.usesLostPacks():
-			return nil
+		if !s.usesLostPacks() {
+			return none, nil
 		}
 		p.salvage(ctx, s)
-		if !syncx.Sleep(ctx, pause) {
-			return errNotSalvaged
+		switch {
+		case syncx.Sleep(ctx, pause):
+		case len(s.runs) > 0:
+			return none, errLossesRemain
+		default:
+			return none, errNotSalvaged
 		}
 	}
 }

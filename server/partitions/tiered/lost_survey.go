@@ -38,12 +38,30 @@ type survey struct {
 type lostRun struct {
 	commands.PackRange
 	replica   *Replica
+	records   []*packs.Record // the pack of each block
 	entries   uint64
 	inLog     bool // see Replica.rebuilds
 	compacted bool
 }
 
 func (s *survey) usesLostPacks() bool { return len(s.runs) > 0 || len(s.salvage) > 0 }
+
+// of returns the runs and blocks of one Raft group.
+func (s *survey) of(group uint32) *survey {
+	part := &survey{blocks: map[*packs.Record][]packs.Range{}}
+	for _, run := range s.runs {
+		if run.replica.group != group {
+			continue
+		}
+		part.runs = append(part.runs, run)
+		for _, record := range run.records {
+			part.blocks[record] = s.blocks[record]
+		}
+	}
+	return part
+}
+
+func (s *survey) list() stats.LostList { return stats.NewLostList(s.ranges(len(s.runs))) }
 
 // ranges describes up to limit runs.
 func (s *survey) ranges(limit int) (all []stats.LostRange) {
@@ -121,12 +139,13 @@ func (s *survey) addRuns(r *Replica, v *keyspace.View, lost map[*packs.Record]lo
 		stream := streamIn(v, name)
 		run := lostRun{
 			PackRange: commands.PackRange{StreamName: name, From: h.FirstLive, To: h.LastLive}, replica: r, entries: h.Entries,
-			inLog: rebuilds(record.Key()), compacted: stream.Index() != nil && stream.Index().Compacts,
+			records: []*packs.Record{record}, inLog: rebuilds(record.Key()), compacted: stream.Index() != nil && stream.Index().Compacts,
 		}
 		s.blocks[record] = append(s.blocks[record], rangeOf(h))
 		s.entries += h.Entries
 		if last := len(s.runs) - 1; previous.Pack != nil && s.runs[last].continuesWith(run) && stream.Adjacent(previous, h) {
 			s.runs[last].To = run.To
+			s.runs[last].records = append(s.runs[last].records, record)
 			s.runs[last].entries += run.entries
 		} else {
 			s.runs = append(s.runs, run)

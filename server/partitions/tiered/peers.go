@@ -55,6 +55,9 @@ func (s *Store) Join(peers *rpc.Peers, others Peers) {
 	prefetchPacks.Handle(peers, s.handlePrefetch)
 	damagedRanges.Handle(peers, s.handleDamagedRanges)
 	fetchFile.Handle(peers, s.handleFetchFile)
+	listStep.handle(s)
+	dropStep.handle(s)
+	salvageStep.handle(s)
 }
 
 // served caches a pack that is sent in several pieces, so that it is read only once.
