@@ -20,7 +20,7 @@ func ExplainDamage(err error) error {
 	if !IsDamage(err) {
 		return err
 	}
-	return fmt.Errorf("%w. The disk or another program has corrupted synced data, so a restart will not help. Standalone node: restore a backup "+
-		"with millrace restore, which loses the writes after that backup. Cluster member: remove it with millrace cluster remove, "+
-		"then start it with an empty data directory and --join, and it replicates all data from the other nodes; never replace its data directory with a copy", err)
+	return fmt.Errorf("%w. The disk or another program has corrupted synced data, so a restart will not help. Standalone node: promote its standby "+
+		"or restore its archive, if it has one. Otherwise restore a backup with millrace restore, which loses the writes after that backup. "+
+		"Cluster member: remove it with millrace cluster remove, then start it with an empty data directory and --join, and it replicates all data from the other nodes; never replace its data directory with a copy", err)
 }

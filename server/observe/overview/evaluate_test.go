@@ -171,6 +171,10 @@ func TestFindings(t *testing.T) {
 			r.Nodes[1].ColdEntries.LostEntries = 9
 			r.Nodes[0].Archive = stats.ArchiveStatus{Role: "leads", BackTo: r.At}
 		}, none},
+		{"old-entries-damaged", "The archive and any standby may have the entries", func(r shop) {
+			r.Nodes[1].ColdEntries.LostEntries = 9
+			r.Nodes[0].Archive = stats.ArchiveStatus{Role: "leads"}
+		}, none},
 		{"old-entries-damaged", "Backup b1 may have the entries", func(r shop) {
 			r.Nodes[1].ColdEntries.LostEntries = 9
 			r.Nodes[0].Archive = stats.ArchiveStatus{Role: "leads", BackTo: r.At, Lacks: true}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
@@ -84,15 +85,31 @@ func (r *Report) archiveRebuilds() bool {
 // to get the entries back. It returns "" if no copy is known.
 func (r *Report) CopiesOfLost() string {
 	switch {
+	case broken.Is(broken.CopiesNotNamed):
+		return ""
 	case r.Archive().Follows():
 		return standbyRestores
 	case r.archiveRebuilds():
 		return "The archive can rebuild the entries, and any standby has a copy: to get them back, run millrace cluster demote " +
 			"and then millrace cluster promote, both on this cluster. Writes are rejected in between."
-	case r.Backups().File != "":
-		return "Backup " + r.Backups().File + " may have the entries: restore it into a new data directory to read them."
+	case r.archiveUnknown():
+		return strings.TrimSpace("The archive and any standby may have the entries, but no recovery point is known, as just after a start: " +
+			"check health again in a minute. " + r.backupOfLost())
 	}
-	return ""
+	return r.backupOfLost()
+}
+
+// archiveUnknown reports whether there is an archive in which no node has found a backup yet.
+func (r *Report) archiveUnknown() bool {
+	a := r.Archive()
+	return a.Role != "" && a.Role != "replaced" && a.BackTo.IsZero()
+}
+
+func (r *Report) backupOfLost() string {
+	if r.Backups().File == "" {
+		return ""
+	}
+	return "Backup " + r.Backups().File + " may have the entries: restore it into a new data directory to read them."
 }
 
 // describeLost returns a sentence for each of the first streams that have lost entries.

@@ -117,8 +117,8 @@ func (f *Facts) status() (state WriteState, why, do string) {
 		return WritesStop, "the node is shutting down", "Use another node"
 	case f.Halted:
 		return WritesNoLeader, "the log needs damaged cold entries, and no reachable node has a copy",
-			"Start any node that is down, or put the pack files back and restart. Otherwise stop all nodes, " +
-				"and run millrace recover with all their data directories, which deletes those entries"
+			"Start any node that is down, or put the pack files back and restart. If there is an archive, promote a standby or restore the archive. " +
+				"Otherwise restore a backup, or stop all nodes and run millrace recover with all their data directories, which deletes those entries"
 	case f.Starts && f.Members > 0 && f.Damaged:
 		return WritesStart, "the node is waiting for other nodes' copies of damaged cold entries", "Start any node that is down, and check again in a minute"
 	case f.Starts && f.Members > 0:

@@ -20,7 +20,8 @@ func TestWritesOf(t *testing.T) {
 		{func(f *overview.Facts) { f.Stops, f.Leaves = true, true }, "stopping", "the node is leaving its cluster. Use another node."},
 		{func(f *overview.Facts) { f.Stops, f.Leaves = true, false }, "stopping", "the node is shutting down. Use another node."},
 		{func(f *overview.Facts) { f.Halted = true }, "no-leader", "the log needs damaged cold entries, and no reachable node has a copy. Start any node that is down, " +
-			"or put the pack files back and restart. Otherwise stop all nodes, and run millrace recover with all their data directories, which deletes those entries."},
+			"or put the pack files back and restart. If there is an archive, promote a standby or restore the archive. " +
+			"Otherwise restore a backup, or stop all nodes and run millrace recover with all their data directories, which deletes those entries."},
 		{func(f *overview.Facts) { f.Damaged = true }, "starting", "the node is waiting for other nodes' copies of damaged cold entries. " +
 			"Start any node that is down, and check again in a minute."},
 		{func(f *overview.Facts) { f.Starts, f.Reached, f.Members = true, 1, 3 }, "starting", "the node can reach only 1 of the 3 nodes in its cluster. Start the other nodes."},
