@@ -1,6 +1,7 @@
 package damage
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -11,51 +12,82 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/packs"
-	"github.com/millrace-io/millrace/storage/vfs"
 	"github.com/millrace-io/millrace/streams"
 )
 
 var (
-	seedFlag  = flag.Uint64("seed", 1, "the first seed of the search")
-	seedsFlag = flag.Uint64("seeds", 8, "how many seeds it tries")
+	seedFlag  = flag.Uint64("seed", 1, "the first seed of each search")
+	seedsFlag = flag.Uint64("seeds", 0, "how many seeds each search tries; 0 for as many as in the gate")
 )
 
-func TestOperatorLosesOnlyTheDamagedEntries(t *testing.T) {
-	for i := range *seedsFlag {
+// search runs a test in a bubble for each seed.
+func search(t *testing.T, seedsInGate uint64, test func(*testing.T, *rand.Rand)) {
+	for i := range cmp.Or(*seedsFlag, seedsInGate) {
 		seed := *seedFlag + i
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			if i > 0 {
 				suite.Heavy(t, suite.Gate, "a further seed")
 				suite.Heavy(t, suite.NoRace, "a further seed")
 			}
-			synctest.Test(t, func(t *testing.T) {
-				rng := rand.New(rand.NewPCG(seed, 0))
-				o := &operator{workload: newWorkload(newSite(t, 1+rng.IntN(2)), rng), inDamage: map[string]bool{}, named: map[[2]string]bool{}}
-				o.onHalt = o.halted
-				for range 2 {
-					o.damage(o.accumulate())
-					o.followAdvice()
-				}
-				o.drain()
-				o.checkLosses()
-				o.checkGroups()
-				must.OK(t, o.backUp())
-			})
+			synctest.Test(t, func(t *testing.T) { test(t, rand.New(rand.NewPCG(seed, 0))) })
 		})
 	}
 }
 
+func TestOperatorLosesOnlyTheDamagedEntries(t *testing.T) {
+	search(t, 8, func(t *testing.T, rng *rand.Rand) {
+		s := stoppedSite(t, servertest.InPartitions(1+rng.IntN(2)), shortLog)
+		must.OK(t, s.start())
+		o := newOperator(rng, s)
+		for range 2 {
+			o.damage(o.accumulate())
+			o.followAdvice()
+			o.restartWithDamagedSnapshots()
+		}
+		o.finish()
+	})
+}
+
+// shortLog makes a node delete its log early, so that a start depends on the snapshots.
+func shortLog(c *config.Config) { c.LogSegmentBytes = 128 << 10 }
+
 // operator damages a node's files, and then does what the node advises.
 type operator struct {
 	*workload
-	inDamage map[string]bool // the tags in the frames that were damaged
+	nodes    []*site         // the whole cluster; the operator talks only to the workload's site
+	standby  *site           // nil without an archive
+	inDamage map[string]bool // the tags that damage has left without a copy
 	reports  []report
-	named    map[[2]string]bool // the streams and groups that a recovery has named
+	// overreported is set if a failed deletion may have left entries that were then reported again.
+	overreported bool
+	named        map[[2]string]bool // the streams and groups that a recovery has named
 	// warnedAt is when health first showed the current damage. It is zero before that, and after a start.
 	warnedAt time.Time
+}
+
+// newOperator returns an operator who talks to the last of the nodes.
+func newOperator(rng *rand.Rand, nodes ...*site) *operator {
+	o := &operator{
+		workload: newWorkload(nodes[len(nodes)-1], rng), nodes: nodes,
+		inDamage: map[string]bool{}, named: map[[2]string]bool{},
+	}
+	o.onHalt = o.halted
+	return o
+}
+
+// finish checks that the work ends, and that only the reported entries are missing.
+func (o *operator) finish() {
+	o.drain()
+	o.checkLosses()
+	o.checkGroups()
+	must.OK(o.t, o.backUp())
 }
 
 // report is a range of entries that the node has given up.
@@ -73,14 +105,18 @@ func (o *operator) accumulate() (files []string) {
 			o.add(s, 30+o.rng.IntN(70))
 		}
 		if part == 0 {
-			o.run("DEBUG PACK ALL")
+			for _, n := range o.nodes {
+				n.run("DEBUG PACK ALL")
+			}
 			files = o.packFiles()
 		}
 	}
 	o.work(o.rng.IntN(15))
 	for range []int{0, 1, 2, 2, 2, 2, 2, 2}[o.rng.IntN(8)] {
 		o.run("SET saves x")
-		o.save()
+		for _, n := range o.nodes {
+			n.save()
+		}
 	}
 	for range o.rng.IntN(40) {
 		g := o.groups[o.rng.IntN(len(o.groups))]
@@ -98,51 +134,56 @@ func (o *operator) damage(preferred []string) {
 		o.end()
 	}
 	files := o.packFiles()
-	path, before := files[o.rng.IntN(len(files))], o.disk.KillProcess()
+	path := files[o.rng.IntN(len(files))]
 	if last := preferred[len(preferred)-1]; slices.Contains(files, last) && o.rng.IntN(4) > 0 {
 		path = last
 	}
-	info, err := o.disk.Stat(path)
-	must.OK(o.t, err)
-	switch offset := o.rng.Int64N(info.Size()); o.rng.IntN(3) {
-	case 0:
-		o.t.Logf("a bit flips in %s at %d; down: %t", path, offset, down)
-		o.flipBit(path, offset)
-	case 1:
-		o.t.Logf("the page of %s at %d is erased; down: %t", path, offset, down)
-		o.edit(path, offset&^4095, 4096, func(b []byte) { clear(b) })
-	default:
-		o.t.Logf("%s is deleted; down: %t", path, down)
-		must.OK(o.t, o.disk.Remove(path))
-	}
-	o.damaged = true
-	o.findDamagedTags(before)
+	o.damagePacks(func() { o.harm(o.rng, path) })
 	if down {
 		o.begin()
 	}
 }
 
-var tagPattern = regexp.MustCompile(`<\d+>`)
-
-// findDamagedTags compares the pack files with their earlier state.
-func (o *operator) findDamagedTags(before vfs.FS) {
-	intact, err := packs.OpenReadOnly(before, o.dir)
-	must.OK(o.t, err)
-	damaged, err := packs.OpenReadOnly(o.disk.KillProcess(), o.dir)
-	must.OK(o.t, err)
-	for _, k := range intact.Keys() {
-		content, _ := intact.Find(k).Entries() // earlier damage may be left in an unused pack
-		r := damaged.Find(k)
-		for _, at := range tagPattern.FindAllIndex(content, -1) {
-			if r == nil || r.View(int64(at[0]), 1, func([]byte) {}) != nil {
-				o.inDamage[string(content[at[0]:at[1]])] = true
+// damagePacks calls harm, and records the tags that no node can read afterwards.
+func (o *operator) damagePacks(harm func()) {
+	var intact []*packs.Store
+	for _, n := range o.nodes {
+		intact = append(intact, n.packs())
+	}
+	harm()
+	o.damaged = true
+	if o.standby != nil {
+		return
+	}
+	var damaged []*packs.Store
+	for _, n := range o.nodes {
+		damaged = append(damaged, n.packs())
+	}
+	for _, store := range intact {
+		for _, k := range store.Keys() {
+			content, _ := store.Find(k).Entries() // earlier damage may be left in an unused pack
+			for _, at := range tagPattern.FindAllIndex(content, -1) {
+				if !canRead(damaged, k, int64(at[0])) {
+					o.inDamage[string(content[at[0]:at[1]])] = true
+				}
 			}
 		}
 	}
 }
 
+var tagPattern = regexp.MustCompile(`<\d+>`)
+
+// canRead reports whether any store has an intact byte of a pack's entries.
+func canRead(stores []*packs.Store, k packs.Key, offset int64) bool {
+	return slices.ContainsFunc(stores, func(s *packs.Store) bool {
+		r := s.Find(k)
+		return r != nil && r.View(offset, 1, func([]byte) {}) == nil
+	})
+}
+
 // end stops or kills the node.
 func (o *operator) end() {
+	o.awaitArchive()
 	if o.rng.IntN(2) == 0 {
 		o.stop()
 		return
@@ -170,7 +211,14 @@ func (o *operator) begin() {
 	if err == nil {
 		return
 	}
-	recovery := o.recover(err)
+	if o.standby != nil {
+		o.failOver(err)
+		return
+	}
+	o.noteRecovery(o.recover(err))
+}
+
+func (o *operator) noteRecovery(recovery *server.Recovery) {
 	o.t.Log(recovery)
 	for _, l := range recovery.Lost {
 		o.reports = append(o.reports, report{l.Stream, l.First, l.Last, l.Entries})
@@ -182,6 +230,26 @@ func (o *operator) begin() {
 	}
 }
 
+// The steps that health can advise.
+const (
+	restartStep = "Restart the node"
+	demoteStep  = "millrace cluster demote"
+	waitStep    = "check health again"
+	dropStep    = "millrace drop-lost"
+)
+
+// firstStep returns the step that a warning names first, or "".
+var firstStep = regexp.MustCompile(strings.Join([]string{restartStep, demoteStep, waitStep, dropStep}, "|")).FindString
+
+func (o *operator) noteDropped(list stats.LostList) {
+	if o.standby != nil {
+		o.t.Fatalf("the advice has deleted entries that the archive and the standby had: %+v", list)
+	}
+	for _, r := range list.Ranges {
+		o.reports = append(o.reports, report{string(r.Stream), parseID(r.First), parseID(r.Last), r.Entries})
+	}
+}
+
 // followAdvice returns once health has no warning, and a backup succeeds.
 func (o *operator) followAdvice() {
 	for range 40 {
@@ -190,15 +258,21 @@ func (o *operator) followAdvice() {
 		if warning != "" && o.warnedAt.IsZero() {
 			o.warnedAt = time.Now()
 		}
-		switch {
-		case o.rng.IntN(4) == 0, strings.Contains(warning, "Restart the node"):
+		switch step := firstStep(warning); {
+		case o.rng.IntN(4) == 0, step == restartStep:
 			o.end()
 			o.begin()
-		case strings.Contains(warning, "millrace drop-lost"):
+		case o.rng.IntN(8) == 0:
+			o.awaitArchive()
+			o.damageSnapshots(o.rng)
+			o.stop()
+			o.begin()
+		case step == demoteStep:
 			o.t.Log(warning)
-			for _, r := range o.dropLost().Ranges {
-				o.reports = append(o.reports, report{string(r.Stream), parseID(r.First), parseID(r.Last), r.Entries})
-			}
+			o.rebuildFromArchive()
+		case step == dropStep:
+			o.t.Log(warning)
+			o.noteDropped(o.dropLost())
 			must.OK(o.t, o.backUp())
 		case warning == "" && o.backUp() == nil && o.settled():
 			o.damaged, o.warnedAt = false, time.Time{}
@@ -222,9 +296,9 @@ func (r report) covers(s *stream, j job) bool {
 	return r.stream == s.name && !j.id.Less(r.first) && !r.last.Less(j.id)
 }
 
-func (o *operator) retained(name string) map[string]bool {
+func (s *site) retained(name string) map[string]bool {
 	tags := map[string]bool{}
-	for _, e := range entriesOf(o.Must(o.t, "XRANGE "+name+" - +")) {
+	for _, e := range entriesOf(s.Must(s.t, "XRANGE "+name+" - +")) {
 		tags[e.tag()] = true
 	}
 	return tags
@@ -261,7 +335,7 @@ func (o *operator) checkLosses() {
 				}
 			}
 		}
-		if reported > gone || reported < gone && !s.acked && !s.trims {
+		if (reported > gone && !o.overreported) || (reported < gone && !s.acked && !s.trims) {
 			o.t.Errorf("%s has lost %d damaged entries, but the reports have %d: %v", s.name, gone, reported, o.reports)
 		}
 	}

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,6 +26,7 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/servertest"
+	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -34,41 +37,62 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// site is a standalone node through all its restarts and recoveries.
+// site is a node through all its restarts and recoveries.
 type site struct {
-	t          *testing.T
-	disk       *vfs.Mem
-	faults     func(vfs.Op) error // may be nil
-	dir        string
-	partitions int
-	log        servertest.Log
+	t      *testing.T
+	disk   *vfs.Mem
+	faults func(vfs.Op) error // may be nil
+	bucket *vfs.Mem           // the disk of backup-to, or nil
+	dir    string
+	tune   []func(*config.Config)
+	log    servertest.Log
 
 	network *meshtest.Network
 	process *inprocess.Process // nil while the node is down
+	killed  atomic.Bool        // the process may no longer access the bucket
 	*servertest.Client
 }
 
 func newSite(t *testing.T, partitions int) *site { return newSiteWith(t, partitions, nil) }
 
 func newSiteWith(t *testing.T, partitions int, faults func(vfs.Op) error) *site {
-	s := &site{t: t, disk: vfs.NewMem(), faults: faults, dir: servertest.DataDir, partitions: partitions}
-	s.log.PrintOnFailure(t)
-	t.Cleanup(s.stop)
+	s := stoppedSite(t, servertest.InPartitions(partitions))
+	s.faults = faults
 	must.OK(t, s.start())
 	return s
 }
 
+// stoppedSite returns a node that has never run. Without settings it is standalone.
+func stoppedSite(t *testing.T, tune ...func(*config.Config)) *site {
+	s := &site{t: t, disk: vfs.NewMem(), dir: servertest.DataDir, tune: tune, network: meshtest.New()}
+	s.log.PrintOnFailure(t)
+	t.Cleanup(s.stop)
+	return s
+}
+
 func (s *site) config() *config.Config {
-	c := servertest.Config(servertest.ByHand, servertest.InBubble, servertest.InPartitions(s.partitions))
+	c := servertest.Config(servertest.ByHand, servertest.InBubble)
 	c.Dir = s.dir
+	for _, change := range s.tune {
+		change(c)
+	}
 	return c
 }
 
 func (s *site) outside() server.Outside {
-	if s.faults == nil {
-		return server.Outside{FS: s.disk}
+	o := server.Outside{FS: s.disk, Listen: s.network.Listen, Dial: s.network.Dial(s.config().ClusterAddr)}
+	if s.faults != nil {
+		o.FS = vfs.WithFaults(s.disk, s.faults)
 	}
-	return server.Outside{FS: vfs.WithFaults(s.disk, s.faults)}
+	if s.bucket != nil {
+		o.Backups = vfs.WithFaults(s.bucket, func(vfs.Op) error {
+			if s.killed.Load() {
+				return vfs.ErrStopped
+			}
+			return nil
+		})
+	}
+	return o
 }
 
 func (s *site) logger() *slog.Logger { return slog.New(slog.NewTextHandler(&s.log, nil)) }
@@ -83,11 +107,9 @@ func (s *site) start() error {
 }
 
 func (s *site) startOnce() error {
-	s.network = meshtest.New()
-	o := s.outside()
-	o.Listen = s.network.Listen
+	s.killed.Store(false)
 	p := inprocess.Launch(inprocess.Open(func(ctx context.Context) (inprocess.Node, error) {
-		return server.OpenOn(ctx, o, s.config(), s.logger())
+		return server.OpenOn(ctx, s.outside(), s.config(), s.logger())
 	}))
 	select {
 	case <-p.Done:
@@ -109,23 +131,31 @@ func (s *site) dial() *servertest.Client {
 func (s *site) stop() {
 	if s.process != nil {
 		s.Close()
-		_ = s.process.Stop(s.t) // it may have halted
+		if err := s.process.Stop(s.t); err != nil { // it may have halted
+			s.t.Logf("the node has ended: %v", err)
+		}
 		s.process = nil
 	}
 }
 
 func (s *site) kill() {
+	s.killed.Store(true)
 	image := s.disk.KillProcess()
 	s.stop()
 	s.disk = image
 }
 
-// recover does what the message of a start that has failed advises.
-func (s *site) recover(cause error) *server.Recovery {
+func (s *site) wantRecoveryAdvised(cause error) {
 	s.t.Helper()
 	if server.EndingOf(cause) != server.Damaged || !strings.Contains(cause.Error(), "run millrace recover") {
 		s.t.Fatalf("the node exits with ending %d: %v", server.EndingOf(cause), cause)
 	}
+}
+
+// recover does what the message of a start that has failed advises.
+func (s *site) recover(cause error) *server.Recovery {
+	s.t.Helper()
+	s.wantRecoveryAdvised(cause)
 	to := s.dir + "-new"
 	report, err := server.Recover(s.t.Context(), s.outside(), s.config(), []string{s.dir}, to, s.logger())
 	must.OK(s.t, err)
@@ -149,10 +179,13 @@ func (s *site) decode(command string, to any) {
 // warning returns the text of the health warning about pack files, or "".
 func (s *site) warning() string { return s.finding("old-entries-damaged") }
 
-func (s *site) finding(kind overview.Kind) string {
-	var r overview.Report
+func (s *site) overview() (r overview.Report) {
 	s.decode("MILLRACE OVERVIEW", &r)
-	for _, f := range r.Findings {
+	return r
+}
+
+func (s *site) finding(kind overview.Kind) string {
+	for _, f := range s.overview().Findings {
 		if f.Kind == kind {
 			return f.Text
 		}
@@ -171,6 +204,16 @@ func (s *site) awaitWarning(text string) (warning string) {
 	}
 	s.t.Fatalf("health says %q, want %q", warning, text)
 	return ""
+}
+
+// await waits for a condition, for five minutes of simulated time.
+func (s *site) await(what string, done func() bool) {
+	s.t.Helper()
+	for began := time.Now(); !done(); time.Sleep(time.Second) {
+		if time.Since(began) > 5*time.Minute {
+			s.t.Fatalf("timed out waiting until %s; health says %+v", what, s.overview().Findings)
+		}
+	}
 }
 
 func (s *site) lost() (list stats.LostList) {
@@ -227,6 +270,28 @@ func (s *site) edit(path string, offset int64, n int, change func([]byte)) {
 
 func (s *site) flipBit(path string, offset int64) {
 	s.edit(path, offset, 1, func(b []byte) { b[0] ^= 4 })
+}
+
+// harm flips a bit of a file, erases a page of it, or deletes it.
+func (s *site) harm(rng *rand.Rand, path string) {
+	s.t.Helper()
+	size := must.Get(s.disk.Stat(path))(s.t).Size()
+	switch offset := rng.Int64N(size); rng.IntN(3) {
+	case 0:
+		s.t.Logf("a bit flips in %s at %d", path, offset)
+		s.flipBit(path, offset)
+	case 1:
+		s.t.Logf("the page of %s at %d is erased", path, offset)
+		s.edit(path, offset&^4095, 4096, func(b []byte) { clear(b) })
+	default:
+		s.t.Logf("%s is deleted", path)
+		must.OK(s.t, s.disk.Remove(path))
+	}
+}
+
+// packs opens the pack files as they are now.
+func (s *site) packs() *packs.Store {
+	return must.Get(packs.OpenReadOnly(s.disk.KillProcess(), s.dir))(s.t)
 }
 
 // entry is an entry of a reply.

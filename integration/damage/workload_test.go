@@ -120,9 +120,9 @@ func (w *workload) work(steps int) {
 	}
 }
 
-func (w *workload) save() {
-	if reply := fmt.Sprint(w.Do(w.t, "SAVE")); reply != "OK" && !strings.Contains(reply, "in progress") {
-		w.t.Fatalf("SAVE: %s", reply)
+func (s *site) save() {
+	if reply := fmt.Sprint(s.Do(s.t, "SAVE")); reply != "OK" && !strings.Contains(reply, "in progress") {
+		s.t.Fatalf("SAVE: %s", reply)
 	}
 }
 

@@ -70,7 +70,7 @@ func searches() ([]search, error) {
 			{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5 -topics"},
 			{pkgDir: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -partitions=3 -topics"},
 		}},
-		{"damaged packs", []test{{pkgDir: "integration/damage", run: "^TestOperatorLosesOnlyTheDamagedEntries$", args: "-seed=% -seeds=20"}}},
+		{"damaged packs", []test{{pkgDir: "integration/damage", run: "^TestOperator", args: "-seed=% -seeds=10"}}},
 		{"conservation of jobs", []test{{pkgDir: "integration/sim", run: "^TestJobsAreConserved$", args: "-seed=% -job-steps=3000"}}},
 		{"keyed streams", []test{
 			{pkgDir: "integration/sim", run: "^TestKeyed", args: "-seed=% -job-steps=2000"},

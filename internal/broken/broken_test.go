@@ -52,6 +52,8 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.ShardMovesEarly, "integration/sim", "TestTopicShardWaitsForItsOwner"},
 	{broken.StalledLeaderSends, "integration/sim", "TestQuorumServesBesideAFaultyNode/disk_hangs"},
 	{broken.UnfitLeaderStays, "integration/sim", "TestQuorumServesBesideAFaultyNode/one_link"},
+	{broken.SnapshotsNotRechecked, "integration/damage", "TestOperatorLosesOnlyTheDamagedEntries/seed=1"},
+	{broken.CopiesNotNamed, "integration/damage", "TestOperatorLosesNothingWithAnArchive"},
 	{broken.NoProbation, "server/cluster/fitness", "TestFlappingNodeNeverReceivesLeadership"},
 	{broken.SkipPackDirectorySync, "storage/packs", "TestCrashLosesNoPack"},
 	{broken.SkipDirSync, "storage/log", "TestCrashWhileOpening"},
