@@ -28,15 +28,25 @@ func ProgramOf(t testing.TB, commit string) string {
 	if _, err := os.Stat(program); err == nil {
 		return program
 	}
-	if out, err := exec.Command("git", "cat-file", "-e", commit).CombinedOutput(); err != nil {
-		suite.Missing(t, "needs a clone whose history has commit %s: %v\n%s", commit, err, out)
-	}
-	const build = `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2"
-		GOFLAGS= go -C "$2" build -o "$3" ./cmd/millrace`
 	partial := fmt.Sprint(program, ".", os.Getpid())
-	if out, err := exec.Command("sh", "-ec", build, "sh", commit, t.TempDir(), partial).CombinedOutput(); err != nil {
+	build := exec.Command("env", "GOFLAGS=", "go", "-C", SourcesOf(t, commit), "build", "-o", partial, "./cmd/millrace")
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build millrace of %s: %v\n%s", commit, err, out)
 	}
 	must.OK(t, os.Rename(partial, program))
 	return program
+}
+
+// SourcesOf returns a temporary directory with the files of a commit of this repository.
+func SourcesOf(t testing.TB, commit string) string {
+	t.Helper()
+	if out, err := exec.Command("git", "cat-file", "-e", commit).CombinedOutput(); err != nil {
+		suite.Missing(t, "needs a clone whose history has commit %s: %v\n%s", commit, err, out)
+	}
+	const extract = `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2"`
+	dir := t.TempDir()
+	if out, err := exec.Command("sh", "-ec", extract, "sh", commit, dir).CombinedOutput(); err != nil {
+		t.Fatalf("extract commit %s: %v\n%s", commit, err, out)
+	}
+	return dir
 }

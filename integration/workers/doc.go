@@ -8,6 +8,8 @@
 // failover and all other scenarios, on either a stream or a topic. Trials run every combination,
 // and the built packages.
 //
+// released_test.go checks that the programs and the tests of releases work with today's packages.
+//
 // # Driver protocol
 //
 // Each package has a driver: clients/node/test/driver.mjs and clients/python/tests/driver.py. The

@@ -1,0 +1,105 @@
+package workers
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+)
+
+// releasedPrograms has a directory for each release, with a program in each language.
+const releasedPrograms = "testdata/released"
+
+func TestProgramsOfReleasesTypeCheck(t *testing.T) {
+	t.Parallel()
+	track(t, releasedPrograms, releasedPrograms+"/*/*")
+	for _, release := range must.Get(os.ReadDir(releasedPrograms))(t) {
+		t.Run(release.Name()+"/node", func(t *testing.T) { checkTypeScript(t, release.Name(), nodePackage) })
+		t.Run(release.Name()+"/python", func(t *testing.T) { checkPython(t, release.Name(), pythonPackage) })
+	}
+}
+
+// checkTypeScript compiles a release's program against a built package, which it imports by name.
+func checkTypeScript(t *testing.T, release, pkg string) {
+	nodeDriver(t)
+	dir, modules := t.TempDir(), absolute(t, nodePackage+"/node_modules")
+	must.OK(t, os.CopyFS(dir, os.DirFS(filepath.Join(releasedPrograms, release))))
+	must.OK(t, os.Mkdir(dir+"/node_modules", 0o700))
+	must.OK(t, os.Symlink(absolute(t, pkg), dir+"/node_modules/millrace"))
+	must.OK(t, os.Symlink(modules+"/@types", dir+"/node_modules/@types"))
+	mustRun(t, dir, modules+"/.bin/tsc", "--ignoreConfig", "--noEmit", "--strict", "--noImplicitOverride", "--skipLibCheck",
+		"--target", "es2023", "--lib", "es2023", "--module", "nodenext", "--types", "node", "program.ts")
+}
+
+// checkPython type-checks a release's program against the sources of a package.
+func checkPython(t *testing.T, release, pkg string) {
+	pythonWithSources(t)
+	mypy, err := exec.LookPath(suite.CacheDir() + "/python-tools/bin/mypy")
+	if err != nil {
+		suite.Missing(t, "needs mypy, which clients/install installs")
+	}
+	mustRun(t, filepath.Join(releasedPrograms, release), "env", "MYPYPATH="+absolute(t, pkg+"/src"),
+		mypy, "--strict", "--follow-imports", "silent", "--cache-dir", t.TempDir(), "program.py")
+}
+
+func absolute(t *testing.T, path string) string { return must.Get(filepath.Abs(path))(t) }
+
+// checkOutLastRelease returns a directory with the sources of the last release, and today's Node.js tools.
+func checkOutLastRelease(t *testing.T) string {
+	nodeDriver(t)
+	pythonDriver(t)
+	dir := node.SourcesOf(t, node.LastRelease)
+	must.OK(t, os.Symlink(absolute(t, nodePackage+"/node_modules"), dir+"/clients/node/node_modules"))
+	return dir
+}
+
+// A program that was adapted to a later change would no longer protect the programs of its release.
+func TestProgramsOfTheLastReleaseFitThatRelease(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "builds the Node package of the last release")
+	clients := checkOutLastRelease(t) + "/clients"
+	var release struct{ Version string }
+	must.OK(t, json.Unmarshal(must.Get(os.ReadFile(clients+"/node/package.json"))(t), &release))
+	mustRun(t, clients+"/node", "npm", "run", "build")
+	checkTypeScript(t, release.Version, clients+"/node")
+	checkPython(t, release.Version, clients+"/python")
+}
+
+// launcher takes the place of a release's main package, and becomes another binary.
+const launcher = `package main
+
+import (
+	"os"
+	"syscall"
+)
+
+func main() { panic(syscall.Exec(%q, os.Args, os.Environ())) }
+`
+
+// The release's tests, drivers and Go library run with today's binary and today's Node and Python packages.
+func TestScenariosOfTheLastRelease(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "builds and runs the tests of the last release")
+	dir := checkOutLastRelease(t)
+	for _, path := range []string{"clients/node/src", "clients/node/package.json", "clients/node/tsconfig.json", "clients/python/src"} {
+		must.OK(t, os.RemoveAll(filepath.Join(dir, path)))
+		mustRun(t, "", "cp", "-R", filepath.Join("../..", path), filepath.Join(dir, path))
+	}
+	mustRun(t, dir+"/clients/node", "npm", "run", "build")
+	main := dir + "/cmd/millrace"
+	for _, file := range must.Get(filepath.Glob(main + "/*.go"))(t) {
+		must.OK(t, os.Remove(file))
+	}
+	must.OK(t, os.WriteFile(main+"/main.go", fmt.Appendf(nil, launcher, node.Program(t)), 0o600))
+
+	for _, pkg := range []string{"cli", "workers"} {
+		t.Run(pkg, func(t *testing.T) {
+			t.Log(mustRun(t, dir, "env", "TEST_SUITE=gate", "CI=true", // so that a missing tool is a failure
+				"go", "test", "-tags", "gate", "-vet", "off", "-count", "1", "-timeout", "25m", "./integration/"+pkg))
+		})
+	}
+}
