@@ -8,7 +8,7 @@ import (
 // MILLRACE LOST [VERIFY | DROP digest]: lists or deletes the cold entries that have no intact copy.
 var millraceLost = Command{
 	Name: "lost", Syntax: "MILLRACE LOST [VERIFY | DROP digest]",
-	Summary: "Returns the cold entries that this node cannot read, as JSON, or deletes them.",
+	Summary: "Returns the cold entries that no node can read, as JSON, or deletes them.",
 	Since:   "0.7.0", Group: "cluster", Complexity: "O(N) where N is the number of keys and blocks of cold entries",
 	Differences: "`VERIFY` first reads all pack files; otherwise the list has only the damage found so far. " +
 		"`DROP` takes the `digest` of that list, and fails if the list has changed. It returns the number of deleted entries, and needs " +
