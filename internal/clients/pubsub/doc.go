@@ -8,9 +8,9 @@
 //     subscribers.
 //  2. A subscriber appears in a topic's list at most once, and stores its index in that
 //     list. Unsubscribing therefore takes constant time.
-//  3. A subscriber sees a registry's events in a single order, because Receive and the
-//     callbacks of Subscribe and Unsubscribe run under the registry's lock. It receives
-//     no message before the subscribe confirmation or after the unsubscribe confirmation.
+//  3. All subscribers see a registry's events in the same order, because Receive and the
+//     callbacks of Subscribe and Unsubscribe run under its exclusive lock. None receives
+//     a message before the subscribe confirmation or after the unsubscribe confirmation.
 //  4. A message is delivered to the channel's subscribers first, then to the subscribers
 //     of matching patterns, in the order in which the patterns were first subscribed to.
 //  5. The registry's lock is acquired before a receiver's lock. A function that runs under

@@ -134,8 +134,8 @@ func (r *Registry) Each(fn func(to Receiver, k Kind, name string)) {
 // returns the number of deliveries; a client subscribed to both the channel and a pattern counts twice. cause becomes Message.Cause.
 // The caller may reuse the slices after Publish returns.
 func (r *Registry) Publish(k Kind, channel, payload []byte, cause any) int {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
+	r.mu.Lock() // invariant 3
+	defer r.mu.Unlock()
 	n := 0
 	if t := r.topics[k][string(channel)]; t != nil {
 		n += t.deliver(&Message{Kind: k, Channel: channel, Payload: payload, Cause: cause})
