@@ -27,7 +27,32 @@ func partitionCases() []*testCase {
 			measure: func(j *job) ([]float64, error) { return j.xaddSpread(partitionStreams, c.depth) },
 		})
 	}
-	return all
+	return append(all, &testCase{
+		name:  "partitions/scripts",
+		title: "scripts of about 1 ms in 8 partitions, 50 connections, depth 1, fsync always, beside one partition",
+		mode:  always, partitions: 8, peers: []kind{millraceOnePartition},
+		metrics: []metric{{unit: "calls/s", goal: 1.6}},
+		measure: (*job).slowScripts,
+	})
+}
+
+// slowScripts calls a script that computes for about a millisecond, and then counts its call.
+func (j *job) slowScripts() ([]float64, error) {
+	const compute = `local sum = 0 for i = 1, 60000 do sum = sum + i % 7 end return redis.call("XADD", KEYS[1], "*", "sum", sum)`
+	script, err := j.do("SCRIPT", "LOAD", compute)
+	if err != nil {
+		return nil, err
+	}
+	n := j.scaled(5_000)
+	rate, err := j.redisBenchmark(n, 50, 1, "-r", strconv.Itoa(partitionStreams), "EVALSHA", script.Text, "1", "s:__rand_int__")
+	if err != nil {
+		return nil, err
+	}
+	if err := j.expectEntries(n); err != nil {
+		return nil, err
+	}
+	_, err = j.do("FLUSHALL")
+	return []float64{rate}, err
 }
 
 // xaddSpread appends to random streams, and deletes them at the end.

@@ -174,7 +174,8 @@
 // When a single sync is slow, another goroutine takes over the event loop (internal/handoff).
 //
 // A slow partition, such as one that runs a long script, does not delay the others. Its goroutine keeps working for it, but hands the
-// commit lock to Run, which skips this partition until the work is done (solo.go).
+// commit lock to Run, which skips this partition until the work is done (solo.go). It does so at once if the partition's recent
+// entries were slow, and otherwise after 10 to 20 ms.
 //
 // # Slot migration and forwarding
 //

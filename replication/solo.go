@@ -48,6 +48,7 @@ type Solo struct {
 	logged     []*Partition  // the partitions whose entries are in the log, and are to be applied
 	took       time.Duration // how long an append takes, on average
 	patience   time.Duration // the average append time above which slow is set; slowAppend, except in tests
+	handOffAt  time.Duration // the constant, except in tests
 }
 
 // soloState is Solo's per-partition state.
@@ -58,12 +59,17 @@ type soloState struct {
 	then    []func() // called when that goroutine has finished
 	entry   raft.Log // the in-flight entry if it has data; otherwise the last applied entry
 	buf     []byte   // reused for the data of entries
+
+	applying time.Duration // how long an entry takes to apply, on average; measured only beside other partitions
 }
 
 const (
 	// slowAppend is how long an append may take, on average, for an event loop to wait for it. Up to this time,
 	// waiting costs less than waking another goroutine.
 	slowAppend = time.Millisecond
+	// handOffAt is how long a partition's entries may take to apply, on average, for other partitions to wait
+	// for them.
+	handOffAt = 500 * time.Microsecond
 	// maxRounds is how many commits an event loop performs in a row before it returns to its own work.
 	maxRounds = 4
 	// appendAgain is the retry delay for an entry for which the log had no space.
@@ -72,7 +78,7 @@ const (
 
 // NewSolo returns a Solo without partitions. Each partition that is started with it in its Options is added.
 func NewSolo(j Journal) *Solo {
-	s := &Solo{journal: j, bell: newBell(), patience: slowAppend}
+	s := &Solo{journal: j, bell: newBell(), patience: slowAppend, handOffAt: handOffAt}
 	s.duty.Continue = s.passTurn
 	return s
 }
@@ -153,10 +159,11 @@ func (s *Solo) Help() (helped bool) {
 	return helped
 }
 
-// free reports whether no other goroutine is working for a partition or holds a state's lock. An event loop must not wait for either.
+// free reports whether no other goroutine is working for a partition or holds a state's lock, and no slow partition has
+// requests. An event loop must not wait for any of these.
 func (s *Solo) free() bool {
 	for _, p := range s.partitions {
-		if p.standalone.solo.working || !p.state.free() {
+		if p.standalone.solo.working || !p.state.free() || s.isSlow(p) && p.queue.size() > 0 {
 			return false
 		}
 	}
@@ -215,9 +222,31 @@ func (s *Solo) applyLogged() {
 		last := len(s.logged) - 1
 		p := s.logged[last]
 		s.logged = s.logged[:last]
-		s.work(p, p.standalone.applyEntry)
+		s.apply(p)
 	}
 }
+
+// apply applies a partition's logged entry. If its recent entries were slow, other goroutines continue with
+// the other partitions at once.
+func (s *Solo) apply(p *Partition) {
+	if len(s.partitions) == 1 {
+		s.work(p, p.standalone.applyEntry)
+		return
+	}
+	slow, began := s.isSlow(p), time.Now()
+	var took time.Duration
+	s.work(p, func() {
+		if slow {
+			s.duty.HandOff()
+		}
+		p.standalone.applyEntry()
+		took = time.Since(began)
+	})
+	l := &p.standalone.solo
+	l.applying += (min(took, 4*s.handOffAt) - l.applying) / 8 // one long entry does not make the partition slow
+}
+
+func (s *Solo) isSlow(p *Partition) bool { return p.standalone.solo.applying > s.handOffAt }
 
 // observeAppend records the duration of an append.
 func (s *Solo) observeAppend(took time.Duration) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
@@ -152,4 +153,40 @@ func TestPassedTurnsAnswerEveryRequest(t *testing.T) {
 		})
 	}
 	clients.Wait()
+}
+
+func TestSlowPartitionDoesNotHoldTheCommitLock(t *testing.T) {
+	q := newQuartet(t)
+	q.solo.SetHandOffAt(time.Microsecond)
+	h, held := q.partitions[0], false
+	h.lists.call = func() {
+		held = q.solo.Busy()
+		time.Sleep(time.Millisecond)
+	}
+	queue := func() slot {
+		r, s := h.request(replication.Change, "CALL")
+		h.Queue([]*replication.Request{r})
+		return s
+	}
+	for range 5 {
+		s := queue()
+		q.solo.Commit()
+		s.want(t, "+OK\r\n")
+	}
+	if held {
+		t.Error("other partitions had to wait for the fifth slow entry")
+	}
+
+	s := queue()
+	if q.solo.Help() {
+		t.Error("an event loop has applied a slow entry")
+	}
+	q.solo.Commit()
+	s.want(t, "+OK\r\n")
+	r, quick := q.partitions[1].request(replication.Change, "PUSH", "l", "v")
+	q.partitions[1].Queue([]*replication.Request{r})
+	if !q.solo.Help() {
+		t.Error("an event loop does not commit beside a slow partition that is idle")
+	}
+	quick.want(t, ":1\r\n")
 }
