@@ -1,6 +1,11 @@
 package resp
 
-import "github.com/millrace-io/millrace/commands"
+import (
+	"slices"
+	"unsafe"
+
+	"github.com/millrace-io/millrace/commands"
+)
 
 const (
 	// chunkSize is large enough to receive a pipeline of 128 small commands in one read.
@@ -76,6 +81,19 @@ type pool struct {
 	laps    Laps // measures the execution time of commands that run in the session
 	// maxChunks and maxSlots bound the free lists.
 	maxChunks, maxSlots int
+	// idleChunks and idleSlots are the lowest lengths of the free lists since the last trim.
+	idleChunks, idleSlots int
+}
+
+// trim drops the buffers and slots that were not needed since its last call, and returns their size.
+func (p *pool) trim() (bytes int64) {
+	bytes = int64(p.idleChunks) * chunkSize
+	for _, sl := range p.slots[:p.idleSlots] {
+		bytes += int64(unsafe.Sizeof(*sl)) + int64(cap(sl.reply))
+	}
+	p.chunks, p.slots = slices.Delete(p.chunks, 0, p.idleChunks), slices.Delete(p.slots, 0, p.idleSlots)
+	p.idleChunks, p.idleSlots = len(p.chunks), len(p.slots)
+	return bytes
 }
 
 func (p *pool) chunk(size int) *chunk {
@@ -83,7 +101,7 @@ func (p *pool) chunk(size int) *chunk {
 		if n := len(p.chunks); n > 0 {
 			c := p.chunks[n-1]
 			p.chunks[n-1] = nil
-			p.chunks = p.chunks[:n-1]
+			p.chunks, p.idleChunks = p.chunks[:n-1], min(p.idleChunks, n-1)
 			return c
 		}
 		size = chunkSize
@@ -138,7 +156,7 @@ func (p *pool) slot() *slot {
 	if n := len(p.slots); n > 0 {
 		sl := p.slots[n-1]
 		p.slots[n-1] = nil // a slot that is never recycled would otherwise keep its partition in memory
-		p.slots = p.slots[:n-1]
+		p.slots, p.idleSlots = p.slots[:n-1], min(p.idleSlots, n-1)
 		return sl
 	}
 	return new(slot)

@@ -24,28 +24,25 @@ func (s *Session) memoryLocked() int {
 // evictEvery is how often the total memory of clients is checked against Limits.Memory.
 const evictEvery = syncx.Tick
 
-// limitMemory enforces Limits.Memory until ctx is done.
+// limitMemory enforces Limits.Memory and Options.Memory until ctx is done.
 func (srv *Server) limitMemory(ctx context.Context) {
 	syncx.EveryTick(ctx, evictEvery, func() {
 		if limit := srv.limits.Load().Memory; limit > 0 {
 			srv.evict(limit)
 		}
+		srv.shedSubscribers()
 	})
 }
 
 // evict disconnects the clients that use the most memory until the total is within the limit. In-process clients and clients with
 // CLIENT NO-EVICT are neither counted nor evicted.
 func (srv *Server) evict(limit int64) {
-	type client struct {
-		*Session
-		bytes int64
-	}
-	var clients []client
+	var clients []clientBytes
 	total := int64(0)
 	for _, s := range srv.clients.all() {
 		s.mu.Lock()
 		if !s.replies.discards() && !s.info.noEvict && !s.inProcess {
-			clients = append(clients, client{s, int64(s.memoryLocked())})
+			clients = append(clients, clientBytes{s, int64(s.memoryLocked())})
 			total += clients[len(clients)-1].bytes
 		}
 		s.mu.Unlock()
@@ -53,7 +50,7 @@ func (srv *Server) evict(limit int64) {
 	if total <= limit {
 		return
 	}
-	slices.SortFunc(clients, func(a, b client) int { return int(b.bytes - a.bytes) })
+	slices.SortFunc(clients, largestFirst)
 	for _, c := range clients {
 		if total <= limit {
 			return

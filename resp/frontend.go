@@ -42,7 +42,7 @@ func (srv *Server) HandOff() {
 func (srv *Server) makeFrontends() error {
 	switch kind := srv.options.Listener; {
 	case kind == ListenerEpoll, kind == ListenerAuto && haveEpoll:
-		loops, err := newEpollFrontend(srv, srv.options.loops())
+		loops, err := newEpollFrontend(srv, Loops(srv.options.Loops))
 		if err != nil {
 			return err
 		}
@@ -54,11 +54,16 @@ func (srv *Server) makeFrontends() error {
 	return nil
 }
 
-func (o *Options) loops() int {
-	if o.Loops > 0 {
-		return o.Loops
+// maxDefaultLoops caps the default, because each loop has its own buffers and descriptors, and splits the
+// batches that share a sync.
+const maxDefaultLoops = 8
+
+// Loops returns the number of event loops for a value of Options.Loops.
+func Loops(option int) int {
+	if option > 0 {
+		return option
 	}
-	return max(1, runtime.GOMAXPROCS(0)/2)
+	return min(max(1, runtime.GOMAXPROCS(0)/2), maxDefaultLoops)
 }
 
 // assign maps each listener to the first frontend that supports it.

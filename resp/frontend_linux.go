@@ -19,7 +19,7 @@ type epollFrontend struct {
 func newEpollFrontend(srv *Server, loops int) (frontend, error) {
 	f := &epollFrontend{server: srv}
 	for range loops {
-		l, err := newLoop(srv, srv.newOwnerStats())
+		l, err := newLoop(srv, srv.newOwnerStats(), loops)
 		if err != nil {
 			f.discard()
 			return nil, err

@@ -64,7 +64,7 @@ const (
 type Options struct {
 	// Listener is the listener kind. Empty means ListenerAuto.
 	Listener ListenerKind
-	// Loops is the number of epoll loops. 0 means half of GOMAXPROCS, but at least one.
+	// Loops is the number of epoll loops. 0 means half of GOMAXPROCS, from 1 to 8.
 	Loops int
 	// Limits are the initial limits. The zero value means DefaultLimits.
 	Limits Limits
@@ -77,6 +77,8 @@ type Options struct {
 	MaxUnsent int
 	// Unread, if set, counts the bytes in large backlogs of unread replies.
 	Unread *atomic.Int64
+	// Memory, if set, is the node's memory, whose limit also bounds the backlogs of subscribers.
+	Memory Memory
 	// TrackedKeys is the maximum number of keys tracked for client-side caching. 0 means no limit.
 	TrackedKeys int
 	// Redirect redirects clients to the leader of a hash slot, as Redis Cluster does, instead of serving them through any node.
@@ -103,6 +105,22 @@ type Options struct {
 	Level func() uint32
 }
 
+// Memory accounts for the memory of a node. Its methods are safe for concurrent use, and do not block.
+type Memory interface {
+	Used() int64
+	// Max returns the limit, or 0 if there is none.
+	Max() int64
+	// Released reports that cached buffers have become garbage.
+	Released(bytes int64)
+}
+
+// noMemory is a Memory without a limit.
+type noMemory struct{}
+
+func (noMemory) Used() int64    { return 0 }
+func (noMemory) Max() int64     { return 0 }
+func (noMemory) Released(int64) {}
+
 // Requester is the client that sent a request.
 type Requester interface {
 	// Client returns the client's address and the name that it has set.
@@ -127,6 +145,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.MaxUnsent <= 0 {
 		o.MaxUnsent = 1 << 20
+	}
+	if o.Memory == nil {
+		o.Memory = noMemory{}
 	}
 	if o.Unread == nil {
 		o.Unread = new(atomic.Int64)

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	maxEvents       = 256
+	maxEvents = 256
+	// The loops of a server share these limits of their pools.
 	maxPooledChunks = 256
 	maxPooledSlots  = 16 << 10
 )
@@ -47,6 +48,7 @@ type loop struct {
 	received        int                    // bytes read since the last submit
 	ticked          time.Time              // time of the last periodic flush
 	swept           time.Time              // time of the last timeout check
+	trimmed         time.Time              // time of the last pool.trim
 	deadlineExpired bool                   // the waker's deadline has expired and must be reset
 	drained         bool                   // the loop has noticed that the server is stopping
 
@@ -69,7 +71,8 @@ type loop struct {
 	drain    bool    // the server is stopping
 }
 
-func newLoop(srv *Server, stats *ownerStats) (*loop, error) {
+// newLoop returns one of the given number of loops.
+func newLoop(srv *Server, stats *ownerStats, loops int) (*loop, error) {
 	epfd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return nil, fmt.Errorf("epoll_create: %w", err)
@@ -82,7 +85,7 @@ func newLoop(srv *Server, stats *ownerStats) (*loop, error) {
 	return &loop{
 		server: srv, epfd: epfd, waker: w, stats: stats,
 		events: make([]unix.EpollEvent, maxEvents),
-		pool:   pool{maxChunks: maxPooledChunks, maxSlots: maxPooledSlots},
+		pool:   pool{maxChunks: maxPooledChunks / loops, maxSlots: max(maxPooledSlots/loops, srv.options.MaxUnfinished)},
 		conns:  make(map[int]*conn),
 		unread: make([]byte, chunkSize),
 	}, nil
@@ -201,6 +204,7 @@ func (l *loop) serviceAll() bool {
 		c.service()
 	}
 	l.long.service()
+	clear(round) // or it would keep closed connections in memory
 	if l.scheduled == nil {
 		l.scheduled = round[:0]
 	}
@@ -224,6 +228,10 @@ func (l *loop) runTimers() {
 		for _, c := range l.conns {
 			c.sweep()
 		}
+	}
+	if l.now.Sub(l.trimmed) >= idleAfter {
+		l.trimmed = l.now
+		l.server.options.Memory.Released(l.pool.trim())
 	}
 }
 

@@ -119,6 +119,7 @@ func (s *Session) sendMonitorLine(line []byte) {
 	}
 	s.replies.push(line, nil)
 	s.unlockAndNotify()
+	s.server.countPushed(len(line))
 }
 
 // sendOwnMonitorLine sends a monitor the line for one of its own commands, after that command's reply.

@@ -8,6 +8,9 @@ import (
 // outputBlock is the size of an output block, unless a single reply is longer.
 const outputBlock = 256 << 10
 
+// unreadStep is the precision with which a client's output counts as used memory.
+const unreadStep = 16 << 10
+
 // output buffers the bytes to send to a client. It uses blocks, because a contiguous backlog would be copied repeatedly as it grows.
 // The session's lock protects it.
 type output struct {
@@ -15,20 +18,26 @@ type output struct {
 	last   []byte        // the block being appended to
 	full   [][]byte      // the earlier blocks, in order
 	spare  []byte        // a sent block for reuse, while there is a backlog
-	unread *atomic.Int64 // bytes in full blocks, summed over all clients
+	unread *atomic.Int64 // size, rounded down to unreadStep and summed over all clients
+}
+
+func (o *output) resize(size int) {
+	if change := size/unreadStep - o.size/unreadStep; change != 0 {
+		o.unread.Add(int64(change) * unreadStep)
+	}
+	o.size = size
 }
 
 func (o *output) add(b []byte) {
 	if n := len(o.last) + len(b); n > outputBlock && n > cap(o.last) && len(o.last) > 0 {
 		o.full = append(o.full, o.last)
-		o.unread.Add(int64(len(o.last)))
 		if size := max(outputBlock, len(b)); cap(o.spare) < size {
 			o.spare = make([]byte, 0, size)
 		}
 		o.last, o.spare = o.spare[:0], nil
 	}
 	o.last = append(o.last, b...)
-	o.size += len(b)
+	o.resize(o.size + len(b))
 }
 
 // next removes and returns the next block to send, which is empty if there is none. If the output needs a new buffer, it uses spare.
@@ -38,21 +47,18 @@ func (o *output) next(spare []byte) []byte {
 		next = o.full[0]
 		o.full[0] = nil
 		o.full = o.full[1:]
-		o.unread.Add(-int64(len(next)))
 		o.spare = spare
 	} else {
 		o.last, o.spare = spare[:0], nil
 	}
-	o.size -= len(next)
+	o.resize(o.size - len(next))
 	return next
 }
 
 // drop discards everything.
 func (o *output) drop() {
-	for _, b := range o.full {
-		o.unread.Add(-int64(len(b)))
-	}
-	o.size, o.last, o.full, o.spare = 0, nil, nil, nil
+	o.resize(0)
+	o.last, o.full, o.spare = nil, nil, nil
 }
 
 // OutputLimit disconnects a client whose unsent replies exceed Hard bytes, or exceed Soft bytes for SoftFor. 0 means no limit, in

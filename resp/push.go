@@ -35,6 +35,7 @@ func (s *Session) Receive(m *pubsub.Message) bool {
 	if notify {
 		s.owner.notify(s)
 	}
+	s.server.countPushed(len(frame))
 	return taken
 }
 

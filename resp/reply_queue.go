@@ -215,10 +215,10 @@ func (q *replyQueue) push(frame []byte, after *slot) {
 func (q *replyQueue) pushMessage(frame []byte, own bool) {
 	switch {
 	case !q.admit(len(frame)):
-	case own || q.hold:
-		q.held = append(q.held, frame...)
-	case q.lastMessage != nil:
+	case q.lastMessage != nil && !q.hold:
 		q.addTrailing(q.lastMessage, frame)
+	case own || q.hold || len(q.held) > 0:
+		q.held = append(q.held, frame...)
 	default:
 		q.out.add(frame)
 	}
@@ -417,7 +417,13 @@ func (q *replyQueue) enforceReading(now time.Time, throttleAt int) {
 // overflow drops all replies to a client that has exceeded its output limit, to free their memory. The session's goroutine then
 // closes the connection.
 func (q *replyQueue) overflow() {
-	q.aborted, q.overflowed = true, true
+	q.overflowed = true
+	q.evict()
+}
+
+// evict is like abort, but also frees the replies at once.
+func (q *replyQueue) evict() {
+	q.aborted = true
 	q.out.drop()
 	q.kept, q.batched, q.held, q.lastMessage = 0, 0, nil, nil
 	q.endGather()

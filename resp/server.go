@@ -39,7 +39,9 @@ type Server struct {
 	lastID     atomic.Uint64
 	received   atomic.Uint64
 	rejected   atomic.Uint64
-	evicted    atomic.Uint64 // clients disconnected because of Limits.Memory
+	evicted    atomic.Uint64 // clients disconnected because of Limits.Memory or Options.Memory
+	pushed     atomic.Int64  // bytes of messages since the last shedSubscribers
+	shedding   sync.Mutex    // held by shedSubscribers
 	postponed  atomic.Int64  // connections with a request postponed by a pause
 	stopping   atomic.Bool
 	dismissing atomic.Bool                   // see DismissBlocked

@@ -58,6 +58,9 @@ func startWith(t testing.TB, o resp.Options, password string, id identity, more 
 	t.Helper()
 	f := &fixture{t: t, node: &fakeNode{users: usersWith(password)}, tls: id.client}
 	f.router = newFakeRouter(f.node)
+	if o.Loops == 0 && suite.Race {
+		o.Loops = 4
+	}
 	srv, err := resp.NewServer(o, testTable(), f.node, f.router, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -3,14 +3,16 @@ package server
 import (
 	"fmt"
 
+	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
 )
 
-// File descriptors that are reserved, so that clients cannot use them all: for the node's log, snapshots, listeners, event loops,
-// rejected clients and up to 8 reads of pack files; for the files of each partition; and for the connections to other nodes. Without
+// File descriptors that are reserved, so that clients cannot use them all: for the node's log, snapshots, listeners, rejected
+// clients and up to 8 reads of pack files; for each event loop; for the files of each partition; and for the connections to other nodes. Without
 // this reserve, a node could accept clients but be unable to write.
 const (
-	ownDescriptors       = 40
+	ownDescriptors       = 37
+	loopDescriptors      = 3
 	partitionDescriptors = 4
 	peerDescriptors      = 32
 )
@@ -27,8 +29,8 @@ func sentinelDescriptors(c *config.Config, descriptors uint64) int {
 }
 
 // clientLimit returns how many clients a process can serve with the given descriptor limit.
-func clientLimit(descriptors uint64, partitions int, clustered bool) int {
-	reserve := ownDescriptors + partitionDescriptors*partitions + packDescriptors(descriptors)
+func clientLimit(descriptors uint64, loops, partitions int, clustered bool) int {
+	reserve := ownDescriptors + loopDescriptors*loops + partitionDescriptors*partitions + packDescriptors(descriptors)
 	if clustered {
 		reserve += peerDescriptors
 	}
@@ -37,7 +39,7 @@ func clientLimit(descriptors uint64, partitions int, clustered bool) int {
 
 // clientLimit returns how many clients the node can serve within the system's limit on open files.
 func (n *Node) clientLimit() int {
-	limit := clientLimit(maxDescriptors(), len(n.partitions.All()), n.membership != nil)
+	limit := clientLimit(maxDescriptors(), resp.Loops(n.live.Config().EventLoops), len(n.partitions.All()), n.membership != nil)
 	return max(1, limit-sentinelDescriptors(n.live.Config(), maxDescriptors()))
 }
 

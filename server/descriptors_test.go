@@ -12,19 +12,20 @@ import (
 
 func TestClientsLeaveDescriptorsToTheNode(t *testing.T) {
 	for _, row := range []struct {
-		name       string
-		limit      uint64
-		partitions int
-		clustered  bool
-		want       int
+		name              string
+		limit             uint64
+		loops, partitions int
+		clustered         bool
+		want              int
 	}{
-		{"few", 64, 1, false, 20},
-		{"with peers", 1024, 4, true, 936},
-		{"too few for anything", 16, 1, false, 1},
-		{"some for pack files", 2048, 1, false, 2048 - 44 - 16},
-		{"no limit", 1<<64 - 1, 1, false, 1<<32 - 44 - 1024},
+		{"few", 64, 1, 1, false, 20},
+		{"with peers", 1024, 1, 4, true, 936},
+		{"many loops", 1024, 8, 4, true, 915},
+		{"too few for anything", 16, 1, 1, false, 1},
+		{"some for pack files", 2048, 1, 1, false, 2048 - 44 - 16},
+		{"no limit", 1<<64 - 1, 1, 1, false, 1<<32 - 44 - 1024},
 	} {
-		if got := clientLimit(row.limit, row.partitions, row.clustered); got != row.want {
+		if got := clientLimit(row.limit, row.loops, row.partitions, row.clustered); got != row.want {
 			t.Errorf("%s: %d clients, want %d", row.name, got, row.want)
 		}
 	}

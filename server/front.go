@@ -19,7 +19,7 @@ func (n *Node) frontOptions(c *config.Config) resp.Options {
 		published = n.membership.Remote.Publish
 	}
 	return resp.Options{
-		Listener: resp.ListenerKind(c.Listener), Limits: frontLimits(c),
+		Listener: resp.ListenerKind(c.Listener), Loops: c.EventLoops, Limits: frontLimits(c), Memory: n.memory,
 		TrackedKeys: int(c.TrackingTableMaxKeys), Unpaused: n.partitions.CheckMaintenance,
 		Served: func(cmd *commands.Command, args [][]byte, by resp.Requester, took time.Duration) {
 			n.diagnostics.RecordCommand(cmd, args, by, took)

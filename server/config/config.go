@@ -33,6 +33,7 @@ type Config struct {
 
 	Addr           string
 	Listener       Listener
+	EventLoops     int
 	UnixSocket     string
 	UnixSocketPerm string
 	RequirePass    string

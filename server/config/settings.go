@@ -143,6 +143,12 @@ var settings = []Setting{
 		field:  func(c *Config) any { return (*string)(&c.Listener) },
 	},
 	{
+		Name: "event-loops", Type: Int, Default: "0", Group: GroupClients, Scope: Node, Change: Restart,
+		Min: 0, Max: 64,
+		Effect: "Number of event loops that read requests and send replies, if `listener` is `epoll`. 0: half of the cores, from 1 to 8.",
+		field:  func(c *Config) any { return &c.EventLoops },
+	},
+	{
 		Name: "requirepass", Type: Text, Default: "", Group: GroupClients, Scope: Node, Change: Runtime,
 		Effect: "Password of the `default` user. Empty: no password. Set it in the environment or the file, because all local users can see a command line.",
 		field:  func(c *Config) any { return &c.RequirePass },

@@ -58,6 +58,7 @@ type Footprint struct {
 	refused   atomic.Bool                 // a write was rejected since the last GC cycle
 	throttle  atomic.Pointer[func() bool] // see SetThrottle
 	refusedAt atomic.Pointer[time.Time]
+	released  atomic.Int64 // untracked bytes that became garbage since the last forced GC
 
 	lastForcedGC time.Duration // duration of the last forced GC; owned by Run
 
