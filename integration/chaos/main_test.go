@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 const (
@@ -57,9 +58,16 @@ func TestMain(m *testing.M) {
 
 // setDefaults chooses values for the flags that were not set.
 func setDefaults() {
+	loops := 0
+	if suite.Race {
+		loops = 4
+	}
+	useLoops := node.LoopsFlag(loops)
+	flag.Parse()
 	if *seed == 0 {
 		*seed = uint64(time.Now().UnixNano())
 	}
+	useLoops(*seed)
 	if *longest == 0 {
 		*longest = 2 * time.Second
 		if *duration >= longRun {

@@ -29,7 +29,7 @@ func TestDifferential(t *testing.T) {
 	for _, listener := range node.Listeners {
 		t.Run(listener, func(t *testing.T) {
 			node.MarkListener(t, listener)
-			p := node.NewServer(t, t.TempDir(), "--listener", listener, "--redis-version", "7.4.0", "--fsync", "no")
+			p := node.NewServer(t, t.TempDir(), "--listener", listener, "--event-loops", eventLoops(), "--redis-version", "7.4.0", "--fsync", "no")
 			d := newServerPair(t, redis, p.Addr)
 			d.run(node.StartSeed(t), differentialBudget())
 			d.runDeep(*node.Seed, differentialBudget(), onePartition)
@@ -38,7 +38,7 @@ func TestDifferential(t *testing.T) {
 		})
 	}
 	t.Run("partitions", func(t *testing.T) {
-		p := node.NewServer(t, t.TempDir(), "--partitions", "3", "--redis-version", "7.4.0", "--fsync", "no")
+		p := node.NewServer(t, t.TempDir(), "--partitions", "3", "--event-loops", eventLoops(), "--redis-version", "7.4.0", "--fsync", "no")
 		d := newServerPair(t, redis, p.Addr)
 		d.runDeep(node.StartSeed(t), differentialBudget(), severalPartitions)
 		d.close()
@@ -80,6 +80,14 @@ func TestDifferentialWithPacks(t *testing.T) {
 	if strings.Contains(info, "pack_reads:0\r") {
 		t.Errorf("no pack was read:\n%s", info)
 	}
+}
+
+// eventLoops returns the value of the setting: four, unless the flag -loops chooses the number.
+func eventLoops() string {
+	if flag.Lookup("loops").Value.String() != "0" {
+		return "0"
+	}
+	return "4"
 }
 
 // differentialBudget returns the number of commands to run.

@@ -27,9 +27,12 @@ func Main(m *testing.M) {
 	flag.Uint64Var(Seed, "seed", 100_000, "seed of the random tests")
 	flag.IntVar(Cycles, "cycles", 3, "how often the kill -9 tests kill")
 	flag.BoolVar(Heavy, "heavy", false, "run the tests that take minutes or gigabytes")
+	useLoops := LoopsFlag(0)
 	if os.Getenv(HelperEnv) != "" {
 		os.Exit(m.Run())
 	}
+	flag.Parse()
+	useLoops(*Seed)
 	logging.Disable() // go-redis logs every dial that fails while a server is down
 	// Credentials for the buckets that tests start. t.Setenv would keep these tests from running in parallel.
 	if err := errors.Join(os.Setenv("AWS_ACCESS_KEY_ID", "key"), os.Setenv("AWS_SECRET_ACCESS_KEY", "open-sesame")); err != nil {
