@@ -9,7 +9,7 @@ import (
 
 // A loop backs off from waiting for clients that send no further request.
 func TestLoopGivesUpOnClientsThatDoNotComeBack(t *testing.T) {
-	l, err := newLoop(&Server{}, &ownerStats{})
+	l, err := newLoop(&Server{}, &ownerStats{}, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
