@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -14,7 +16,7 @@ import (
 
 func main() {
 	duration := flag.Duration("for", 30*time.Minute, "how long new rounds begin")
-	only := flag.String("only", "", "the one search to run")
+	only := flag.String("only", "", "the searches to run, separated by |")
 	race := flag.Bool("race", false, "run every test once with the race detector, then the searches with it")
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -35,13 +37,12 @@ func soak(ctx context.Context, duration time.Duration, only string, race bool) (
 	if err != nil {
 		return false, err
 	}
-	for _, search := range all {
-		if only == "" || only == search.name {
-			s.progress = append(s.progress, &progress{search: search})
-		}
+	chosen, err := named(all, only)
+	if err != nil {
+		return false, err
 	}
-	if len(s.progress) == 0 {
-		return false, fmt.Errorf("there is no search %q", only)
+	for _, search := range chosen {
+		s.progress = append(s.progress, &progress{search: search})
 	}
 	r, err := newRunner(race)
 	if err != nil {
@@ -59,4 +60,19 @@ func soak(ctx context.Context, duration time.Duration, only string, race bool) (
 	}
 	lanes.Wait()
 	return s.summary(r.failuresDir) || found, nil
+}
+
+// named returns the searches that the flag -only selects.
+func named(all []search, only string) (chosen []search, err error) {
+	if only == "" {
+		return all, nil
+	}
+	for name := range strings.SplitSeq(only, "|") {
+		i := slices.IndexFunc(all, func(s search) bool { return s.name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("there is no search %q", name)
+		}
+		chosen = append(chosen, all[i])
+	}
+	return chosen, nil
 }
