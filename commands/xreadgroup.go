@@ -103,7 +103,7 @@ func blockOrReplyNull(c *Call, o *readOptions, unfinished bool) bool {
 	c.Wait = o.wait(c.DBIndex)
 	c.Wait.Group, c.Wait.Unfinished = string(o.group), !o.block
 	if unfinished {
-		c.Wait.Claim, c.Wait.PollAt = true, atOnce
+		c.Wait.Claim, c.Wait.PollAt, c.Wait.Continues = true, atOnce, true
 	}
 	if c.Wait.Unfinished { // a session reuses the arguments of a command without BLOCK, while a poll may still read them
 		for _, arg := range c.Args {

@@ -124,7 +124,7 @@ func (w *waits) count() Blocked {
 // add registers r as a waiter. The caller holds the state's lock, so no entry can be applied between r's read and its registration.
 func (w *waits) add(r *Request, want *blocking.Wait) {
 	w.mu.Lock()
-	if r.Abandoned() {
+	if r.Abandoned() && !want.Continues {
 		w.mu.Unlock()
 		// The client disconnected while its request was in flight.
 		r.To.Fill(Dropped, nil)
@@ -240,6 +240,10 @@ func (w *waits) unserved(woken *Request, want *blocking.Wait) (again []blocking.
 	w.outcomeKnown(wt)
 	if wt.MinElements > 1 {
 		w.schedulePoll(wt.Keys) // later waiters may take the elements that were too few for this one
+	}
+	wt.Continues = want.Continues
+	if wt.ended == notEnded && wt.request.Abandoned() && !want.Continues {
+		wt.ended = endTimeout
 	}
 	if wt.ended == notEnded {
 		w.registry.Release(&wt.Waiter)

@@ -58,13 +58,25 @@ func (w *waits) endWait(wt *waiter, why ending, done func(bool)) {
 	w.host.flush()
 }
 
-// cancel implements Partition.Cancel.
+// cancel implements Partition.Cancel. A read that Continues is not blocked yet, and ends only once it is.
 func (w *waits) cancel(r *Request) {
 	w.mu.Lock()
 	r.Abandon()
 	wt := r.waiter
+	blocked := wt != nil && !wt.Continues
 	w.mu.Unlock()
-	if wt != nil {
+	if blocked {
+		w.endWait(wt, endTimeout, nil)
+	}
+}
+
+// noteBlocked is called when a poll has found no more work for a waiter.
+func (w *waits) noteBlocked(wt *waiter) {
+	w.mu.Lock()
+	cancelled := wt.Continues && wt.request != nil && wt.request.Abandoned()
+	wt.Continues = false
+	w.mu.Unlock()
+	if cancelled {
 		w.endWait(wt, endTimeout, nil)
 	}
 }

@@ -138,6 +138,7 @@ func (w *waits) poll(wt *waiter) pollResult {
 		return mustLog
 	case wait != nil:
 		wt.idleIn = w.pass
+		w.noteBlocked(wt)
 		return nothing
 	case outcome == ReadLong:
 		long := w.host.pollLong(&wt.again)

@@ -24,6 +24,9 @@ type notReading struct {
 // throttleAtLocked returns the number of unsent bytes at which the session is throttled.
 func (s *Session) throttleAtLocked() int {
 	limit, hard := s.server.options.MaxUnsent, int(s.replies.limit().Hard)
+	if hard > 0 {
+		limit = min(limit, max(hard/4, 1)) // the next reply needs space
+	}
 	switch {
 	case s.info.user == nil:
 		return min(limit, maxUnauthenticatedUnsent)

@@ -113,6 +113,18 @@ func (a archivedPacks) Available() bool {
 
 func (a archivedPacks) Follows() bool { return a.n.role.Get().Role == meta.Follows }
 
+func (a archivedPacks) Check(ctx context.Context) error {
+	from, err := a.n.archiveToRead(a.n.live.Config(), a.n.role.Get().Chain)
+	if err != nil {
+		return err
+	}
+	files, err := from.List(ctx, 0)
+	if err == nil && files.Last == 0 {
+		err = errors.New("it has no files")
+	}
+	return err
+}
+
 func (a archivedPacks) Pack(ctx context.Context, name []byte) ([]byte, error) {
 	from, err := a.n.archiveToRead(a.n.live.Config(), a.n.role.Get().Chain)
 	if err != nil {

@@ -529,3 +529,24 @@ func TestForwardedPipelineDoesNotOvertakeABlockedClient(t *testing.T) {
 		wantWaiterServedFirst(t, n, tr.dial(i), tr.dial(i))
 	}
 }
+
+func TestFilteredReadThatFindsDataRunsAfterAHalfClose(t *testing.T) {
+	p := start(t, newDisk(), onePartition)
+	admin := dial(t, p)
+	admin.Exchange(t, "XGROUP CREATE s g 0 MKSTREAM", "XQ.SET s GROUP g FILTER f wanted")
+	for range 200 {
+		admin.Exchange(t, slices.Repeat([]string{"XADD s * f v"}, 1000)...)
+	}
+	for _, want := range []string{"", "wanted"} {
+		for range 5 { // the end of the input races with the steps
+			c := dial(t, p)
+			must.OK(t, c.SendLines("XGROUP SETID s g 0", "XREADGROUP GROUP g c NOACK BLOCK 0 STREAMS s >", "INCR n"))
+			must.OK(t, c.Conn.Conn.(*net.TCPConn).CloseWrite())
+			replies, err := io.ReadAll(c.Conn.Conn)
+			if ran := strings.Contains(string(replies), "\n:"); err != nil || ran != (want != "") || !strings.Contains(string(replies), want) {
+				t.Fatalf("got %q, %v; want the entry %q", replies, err, want)
+			}
+		}
+		admin.Must(t, "XADD s * f wanted")
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
@@ -152,5 +153,25 @@ func (o *operator) awaitStandby() {
 		return !slices.ContainsFunc(o.streams, func(one *stream) bool {
 			return !maps.Equal(o.retained(one.name), s.retained(one.name))
 		})
+	})
+}
+
+func TestNoEntryIsDeletedWhileTheArchiveIsUnavailable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := stoppedSite(t, servertest.InPartitions(1), shortLog, archives)
+		s.bucket = vfs.NewMem()
+		must.OK(t, s.bucket.MkdirAll(archiveDir, 0o700))
+		must.OK(t, s.start())
+		s.await("the archive has a recovery point", func() bool { return !s.overview().Nodes[0].Archive.BackTo.IsZero() })
+		newOperator(rand.New(rand.NewPCG(1, 1)), s).loseUnarchivedPacks()
+		time.Sleep(10 * time.Second)
+		must.OK(t, s.bucket.Rename(archiveDir, "/unmounted"))
+		s.run("SET k v")
+		s.awaitWarning("log archiving is failing")
+		if reply := fmt.Sprint(s.Do(t, "MILLRACE LOST DROP "+s.lost().Digest)); !strings.Contains(reply, "the archive may have a copy") {
+			t.Errorf("got %s", reply)
+		}
+		s.run("CONFIG SET backup-log no")
+		s.dropLost()
 	})
 }

@@ -42,3 +42,23 @@ func TestIndexOfAColdStreamLeavesMemoryForWrites(t *testing.T) {
 	waittest.Until(t, "indexing ends", func() bool { return latest() == nil })
 	waittest.Until(t, "the warning ends", func() bool { return !strings.Contains(health(), "indexing-waits") })
 }
+
+func TestRecentEntriesMakeRoomForAnIndex(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "adds 500,000 entries to a process")
+	suite.Heavy(t, suite.NoRace, "the race detector dominates memory use")
+	t.Parallel()
+	const entries, batch = 500_000, 2000
+	p := node.NewServer(t, t.TempDir(), "--fsync", "no", "--maxmemory", "96mb")
+	defer p.MustStop()
+	c, ctx := p.Client(), t.Context()
+	for range entries / batch {
+		pipe := c.Pipeline()
+		for i := range batch {
+			pipe.Do(ctx, "XADD", "feed", "*", "k", i%100, "v", strings.Repeat("v", 100))
+		}
+		_, err := pipe.Exec(ctx)
+		must.OK(t, err)
+	}
+	must.OK(t, c.Do(ctx, "XQ.ALTER", "feed", "COMPACTBY", "k").Err())
+	waittest.Until(t, "indexing ends", func() bool { return c.Do(ctx, "XQ.LATEST", "feed", 1).Err() == nil })
+}

@@ -54,6 +54,8 @@ type Wait struct {
 	Exclusive bool
 	// Unfinished marks a command without BLOCK that must run again, because its work takes several log entries.
 	Unfinished bool
+	// Continues is set while the command has such work left, with or without BLOCK. It may yet find existing data.
+	Continues bool
 	// Job is set for a command that waits for the state of a job. It has one key.
 	Job *JobWait
 	// Args is the command to run again, when it differs from the received one: IDs like '$' are resolved when the wait

@@ -24,6 +24,7 @@ type StreamSums struct {
 	Packs    int64 // packs and blocks
 	Blocks   int64 // blocks of shared packs
 	PackSize int64 // size of the packed entries, including those deleted after packing
+	Indexing int64 // streams whose index for COMPACTBY is incomplete
 
 	outdated int64 // see State.HasOutdated
 	ruled    int64 // see State.HasRules
@@ -42,6 +43,7 @@ func (s *StreamSums) Add(o StreamSums, sign int64) {
 	s.PackSize += sign * o.PackSize
 	s.outdated += sign * o.outdated
 	s.ruled += sign * o.ruled
+	s.Indexing += sign * o.Indexing
 }
 
 // StreamSums returns the tiered storage totals of all streams, as of the end of the last command.
@@ -52,6 +54,7 @@ type streamSize struct {
 	sealed, recent, packSize int64
 	packs, blocks            int32
 	grouped, outdated, ruled bool
+	indexing                 bool
 }
 
 func packedSize(p streams.Packed) streamSize {
@@ -62,6 +65,7 @@ func (s *StreamValue) measure() streamSize {
 	size := packedSize(s.Packed())
 	size.sealed, size.recent = s.SealedBytes(), s.RecentBytes()
 	size.grouped, size.outdated, size.ruled = len(s.groups) > 0, s.outdated, s.HasRules()
+	size.indexing = s.index != nil && s.index.Grows()
 	return size
 }
 
@@ -87,6 +91,9 @@ func (s streamSize) sums() StreamSums {
 	}
 	if s.outdated {
 		sums.outdated = 1
+	}
+	if s.indexing {
+		sums.Indexing = 1
 	}
 	if s.ruled {
 		sums.ruled = 1

@@ -109,7 +109,7 @@ func (r *Report) checkWaitingIndexes() {
 		f := Finding{
 			About: w.Stream.Short(), Database: w.Database, Stream: w.Stream, Group: w.Group,
 			Says: "waits for memory to finish indexing for COMPACTBY",
-			More: "Writes continue, but nothing is compacted, and XQ.LATEST fails. Raise maxmemory, and indexing resumes. " +
+			More: "Writes continue, but nothing is compacted, and XQ.LATEST fails. Raise maxmemory, or lower stream-memory if you have set it, and indexing resumes. " +
 				"To free the index instead, use XQ.ALTER to UNSET COMPACTBY.",
 		}
 		if w.Group != "" {

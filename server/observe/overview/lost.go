@@ -89,6 +89,8 @@ func (r *Report) CopiesOfLost() string {
 		return ""
 	case r.Archive().Follows():
 		return standbyRestores
+	case r.archiveRebuilds() && r.Archive().Trouble != "":
+		return "The archive may have the entries, but log archiving is failing: fix that first, and check health again."
 	case r.archiveRebuilds():
 		return "The archive can rebuild the entries, and any standby has a copy: to get them back, run millrace cluster demote " +
 			"and then millrace cluster promote, both on this cluster. Writes are rejected in between."

@@ -12,6 +12,8 @@ type Archive interface {
 	// Available reports whether the node has an archive, and Follows whether it is a standby, which can rebuild any pack from the log.
 	Available() bool
 	Follows() bool
+	// Check returns an error if the archived log is missing or cannot be listed, as on an unmounted volume.
+	Check(context.Context) error
 	// Pack returns the named pack, in the encoding of AppendPack.
 	Pack(ctx context.Context, name []byte) ([]byte, error)
 }

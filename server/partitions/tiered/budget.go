@@ -85,7 +85,7 @@ func (p *Packer) movable(sums keyspace.StreamSums) int64 {
 func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget int64) {
 	c := p.o.Live.Config()
 	budget, all := budgetOf(c, p.o.Node.Dataset()-p.movable(sums), sums.Cold*idleBytes+sums.Blocks*refBytes)
-	if c.StreamMemoryBytes() == 0 && p.underPressure(now) {
+	if c.StreamMemoryBytes() == 0 && (p.underPressure(now) || p.crowdsIndex(sums)) {
 		budget = max(budget/4, minBudget)
 	}
 	budget = min(budget, p.diskBudget(c, sums))
@@ -137,6 +137,12 @@ func (p *Packer) underPressure(now time.Time) bool {
 		p.pressure = now.Add(pressureLasts)
 	}
 	return now.Before(p.pressure)
+}
+
+// crowdsIndex reports whether an index is growing close to where it would have to wait for memory.
+func (p *Packer) crowdsIndex(sums keyspace.StreamSums) bool {
+	limit := p.o.Memory.Max()
+	return sums.Indexing > 0 && limit > 0 && p.o.Memory.Used() > limit/4*3
 }
 
 // checkLevel returns an error if the log feature level does not allow tiered storage yet. On a standalone node, only an explicit

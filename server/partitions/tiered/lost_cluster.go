@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/mesh"
@@ -49,11 +48,7 @@ func (st nodeStep[Request, Response]) call(ctx context.Context, p *Packer, sc Sc
 	if node == sc.Self {
 		return st.run(p, ctx, q)
 	}
-	response, err := st.method.Call(ctx, p.store.peers, node, q)
-	if err != nil {
-		err = fmt.Errorf("on node %s: %w", commands.NodeID(node), err)
-	}
-	return response, err
+	return st.method.Call(ctx, p.store.peers, node, q)
 }
 
 // nodeLosses is a node's list of the lost entries of one partition.

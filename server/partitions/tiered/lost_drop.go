@@ -163,11 +163,15 @@ func (s *Store) confirmLost(ctx context.Context, k packs.Key, blocks []packs.Ran
 	if !s.hasArchive() {
 		return nil
 	}
-	switch _, err := s.fetchArchived(ctx, k); {
-	case err == nil:
+	_, err := s.fetchArchived(ctx, k)
+	if err == nil {
 		return errors.New("the archive has a copy: wait for the repair")
-	case !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the archive may have a copy, but cannot be read: %w", err)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = s.archive.Check(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("the archive may have a copy, but cannot be read (%w): make it available, or set backup-log to no if it is gone for good", err)
 	}
 	return nil
 }

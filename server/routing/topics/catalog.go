@@ -23,10 +23,11 @@ type resolved struct {
 	keys [][]byte // of the shards
 	note []byte
 
-	added    atomic.Uint32 // counts the entries that may go to any shard
-	shuffles atomic.Uint64
-	readers  readers
-	scans    sharedScans
+	added     atomic.Uint32 // counts the entries that may go to any shard
+	shuffles  atomic.Uint64
+	readers   readers
+	followers followers
+	scans     sharedScans
 }
 
 func newResolved(n name, spec topic.Spec) *resolved {

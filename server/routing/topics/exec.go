@@ -149,7 +149,8 @@ func (x *execPlan) planSequence() (*scatter, error) {
 	q, whole := x.call.q, &x.whole.req
 	whole.Sequence, whole.Exec = true, make([]*replication.Request, 0, len(q.Exec))
 	q.KeepWhile(func(unit []*replication.Request) bool {
-		return !slices.ContainsFunc(unit, changesAllKeys) && x.add(unit) == nil
+		followed := len(x.call.router.awaitedFollowers(unit[0], x.known)) > 0
+		return !followed && !slices.ContainsFunc(unit, changesAllKeys) && x.add(unit) == nil
 	})
 	if len(q.Exec) == 0 {
 		return nil, routing.ErrNoSequence

@@ -23,6 +23,7 @@ type handler struct {
 
 	fresh   bool // the definition must be read first, because the command may be rejected on its basis
 	deletes bool // retry deletes the topics. If there are several keys, the partitions first delete the others
+	empties bool // it can remove the newest entries without knowing their IDs; see followers.go
 	always  bool // run is called even if no key is a topic
 }
 
@@ -41,7 +42,8 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 		"xackdel xdelex xq.abort xq.retry": byID(merge.Named.Results),
 		"xclaim":                           byID(merge.Named.Claimed),
 		"xq.cancel":                        {round: planCancel, run: cancelAndForget},
-		"xlen xtrim memory|usage":          {round: onAllShards(merge.Sum)},
+		"xtrim":                            {round: onAllShards(merge.Sum), empties: true},
+		"xlen memory|usage":                {round: onAllShards(merge.Sum)},
 		"xgroup|delconsumer":               {round: onAllShards(merge.Sum)},
 		"xgroup|createconsumer":            {round: onAllShards(merge.Lowest)},
 		"xpending":                         {round: planPending},
@@ -62,7 +64,7 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 		"xgroup|create xgroup|setid":       {run: placeGroup, fresh: true},
 		"xq.set xq.alter":                  {run: configure, fresh: true},
 		"xgroup|destroy xq.pause xq.resume xcfgset": {run: func(c *call) (merge.Value, error) { return change(c, c.args) }},
-		"del unlink": {run: runUnchanged, fresh: true, deletes: true, dataFrom: 1},
+		"del unlink": {run: runUnchanged, fresh: true, deletes: true, empties: true, dataFrom: 1},
 		"xq.topic":   {run: create, fresh: true, always: true, dataFrom: 1},
 		"swapdb":     {run: swapDatabases, always: true},
 	} {

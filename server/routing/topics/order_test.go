@@ -5,9 +5,11 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
 )
@@ -49,6 +51,30 @@ func TestPipelinedEntriesKeepTheirOrderWhileTheTopicIsRemoved(t *testing.T) {
 			}
 			c.Must(t, "DEL t")
 			c.Must(t, "XQ.TOPIC t SHARDS 4 KEY k")
+		}
+	})
+}
+
+func TestBlockedReadGetsAnEntryThatThePipelineRemoves(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *nodetest.Node, c *servertest.Client) {
+		reader := nodetest.Dial(t, p)
+		awaitBlocked := func() {
+			waittest.Until(t, "the reader is blocked", func() bool {
+				return strings.Contains(fmt.Sprint(c.Must(t, "INFO clients")), "\nblocked_clients:1\r")
+			})
+		}
+		for _, pipeline := range []string{
+			"XADD t * k 1; XTRIM t MAXLEN 0", "MULTI; XADD t * k 1; EXEC; XTRIM t MAXLEN 0", "XADD t * k 1; DEL t",
+		} {
+			must.OK(t, reader.SendLines("XREAD BLOCK 0 STREAMS t 0"))
+			awaitBlocked()
+			c.Must(t, "XTRIM t MAXLEN 0") // the reader finds nothing, and stays blocked
+			awaitBlocked()
+			c.Exchange(t, servertest.LinesOf(pipeline+"; XADD t * k late")...)
+			if got := fmt.Sprint(reader.Replies(t, 1)); !strings.Contains(got, "[k 1]") {
+				t.Errorf("%s: the reader got %s", pipeline, got)
+			}
+			c.Must(t, "XTRIM t MAXLEN 0")
 		}
 	})
 }

@@ -25,8 +25,9 @@ func read(c *call) (merge.Value, error) {
 		}
 		r.IDs[i] = src.id // a retry of the call continues from there
 	}
-	if !c.q.Tracks { // otherwise the partitions must see the client's own reads
-		c.began = c.router.clock.Add(1)
+	c.beginRead()
+	if r.Block {
+		defer r.follow()()
 	}
 	// A follower is usually up to date, and the wait ends at once if it is not.
 	woken := r.Block && !c.q.Tracks && len(r.sources) == 1 && c.router.usesSpans()
@@ -44,12 +45,19 @@ func read(c *call) (merge.Value, error) {
 		if r.count() > 0 || !r.Block || !c.mayWait() {
 			return r.reply(), nil
 		}
-		if woken {
+		if asked := r.confirm(); woken && !asked {
 			c.pause(floorPoll)
 		}
 		if found, err := awaitEntry(r); !found {
 			return r.reply(), err
 		}
+	}
+}
+
+// beginRead lets the call share the scans that begin from now on.
+func (c *call) beginRead() {
+	if !c.q.Tracks { // otherwise the partitions must see the client's own reads
+		c.began = c.router.clock.Add(1)
 	}
 }
 
@@ -136,7 +144,7 @@ func waitRequests(r *reading, src *source) []*part {
 	return r.call.onEachSpan(src.topic, commands.SpanWait, src.id, r.Timeout.Milliseconds())
 }
 
-// awaitEntry blocks until any shard or stream has an entry after its ID, and reports whether one has.
+// awaitEntry blocks until any shard or stream has an entry after its ID, and reports whether one may have.
 // It reports that none has only after all partitions have answered.
 func awaitEntry(r *reading) (bool, error) {
 	c := r.call
@@ -164,6 +172,9 @@ func awaitEntry(r *reading) (bool, error) {
 		select {
 		case <-c.router.stopped:
 			return false, errGone
+		case r.pending = <-r.asked:
+			c.beginRead()
+			return true, nil
 		case i := <-answered:
 			switch p := parts[i]; {
 			case p.err != nil && p.err.outcome == replication.Dropped:

@@ -15,7 +15,8 @@ import (
 type reading struct {
 	call *call
 	commands.ReadArguments
-	sources []*source
+	sources  []*source
+	follower // only for XREAD with BLOCK
 }
 
 // source is one stream of a reading.

@@ -39,6 +39,7 @@ func (r *Router) Retry(q *replication.Request, reply []byte) {
 
 // retry resolves the keys of a call and runs it, until it no longer returns.
 func retry(c *call, reason *failure) (merge.Value, error) {
+	awaitFollowers(c)
 	began := time.Now()
 	for attempt := 0; attempt < maxAttempts; attempt++ {
 		if deleted, ok := commands.DeletedBesideTopics(reason.reply); ok {

@@ -107,6 +107,8 @@ func (r *Router) routeTopics(q *replication.Request, cmd *commands.Command, topi
 		return r.Router.Route(q)
 	case h.fresh, h.hasLongName(q.Args): // the cache may be stale, and plain streams have no such limit
 		return commands.ErrTopicUnknown
+	case h.empties && len(r.awaitedFollowers(q, r.catalog.current.Load())) > 0: // a retry follows the earlier replies
+		return commands.ErrTopicUnknown
 	case h.triesSingle(r, q, topics[0], q.Args):
 		if shard, ok := h.single(topics[0], cmd, q.Args); ok {
 			if shard == commands.AnyShard {
