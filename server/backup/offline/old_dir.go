@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -65,6 +66,7 @@ type replica struct {
 	stores     replication.Stores
 	last, term uint64 // index and term of the last log entry
 	committed  uint64 // the node's last known commit index; 0 for version 0.1.0, which did not record it
+	snapshot   uint64 // the index of its newest snapshot
 }
 
 // replica opens the directory's replica of a partition.
@@ -83,14 +85,15 @@ func (d *oldDir) replica(id replication.PartitionID, logger *slog.Logger) (*repl
 	r := &replica{of: d, stores: replication.Stores{Log: of, Snapshots: snapshots}}
 	r.last, r.term = snapshots.End()
 	r.committed = of.Committed()
+	r.snapshot, _ = snapshots.Newest()
 	if r.committed > 0 {
-		index, _ := snapshots.Newest()
-		r.committed = max(r.committed, index)
+		r.committed = max(r.committed, r.snapshot)
 	}
 	return r, nil
 }
 
-// newer reports whether r's log is more up-to-date than o's, by Raft's election rule.
+// newer reports whether r's log is more up-to-date than o's, by Raft's election rule. Of equal logs it prefers
+// the one with less to replay: its node may have deleted the only copy of a pack that earlier entries read.
 func (r *replica) newer(o *replica) bool {
-	return r.term > o.term || r.term == o.term && r.last > o.last
+	return cmp.Or(cmp.Compare(r.term, o.term), cmp.Compare(r.last, o.last), cmp.Compare(r.snapshot, o.snapshot)) > 0
 }
