@@ -9,9 +9,7 @@
 # their password, which also defaults to change-me. The port is not published, because the host cannot resolve the nodes' names.
 x-node: &node
   image: millrace
-  build:
-    context: ..
-    dockerfile: deploy/image/Dockerfile
+  pull_policy: never # n1 builds it for all nodes, because parallel builds of one tag collide
   restart: unless-stopped
   stop_grace_period: 1m
 
@@ -27,6 +25,9 @@ x-settings: &settings
 services:
   n1:
     <<: *node
+    build:
+      context: ..
+      dockerfile: deploy/image/Dockerfile
     environment: {<<: *settings, MILLRACE_CLUSTER_ADVERTISE: "n1:7379"}
     ports: ["127.0.0.1:6379:6379", "127.0.0.1:8379:8379"]
     volumes: [n1:/data]

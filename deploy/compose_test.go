@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/compose-spec/compose-go/v2/cli"
+	"github.com/compose-spec/compose-go/v2/types"
 )
 
 func read(t *testing.T, path string) string {
@@ -20,8 +21,9 @@ func read(t *testing.T, path string) string {
 	return string(text)
 }
 
-// "docker compose" can read compose.yaml, and each file that it names exists.
-func TestCompose(t *testing.T) {
+// composeProject returns compose.yaml with the defaults of its variables.
+func composeProject(t *testing.T) *types.Project {
+	t.Helper()
 	options, err := cli.NewProjectOptions([]string{"compose.yaml"}, cli.WithName("millrace"))
 	if err != nil {
 		t.Fatal(err)
@@ -30,6 +32,12 @@ func TestCompose(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return project
+}
+
+// "docker compose" can read compose.yaml, and each file that it names exists.
+func TestCompose(t *testing.T) {
+	project := composeProject(t)
 	nodes := 0
 	for name, service := range project.Services {
 		for _, v := range service.Volumes {
@@ -62,6 +70,26 @@ func TestCompose(t *testing.T) {
 		}
 	}
 	do(t, dir, "promtool", "check", "config", "prometheus.yml")
+}
+
+// Compose runs builds in parallel, and those of one tag collide. A service without a build would
+// look for the tag on Docker Hub.
+func TestComposeBuildsTheImageOnceAndNeverPullsIt(t *testing.T) {
+	var builders []string
+	for name, service := range composeProject(t).Services {
+		if service.Image != "millrace" {
+			continue
+		}
+		if service.Build != nil {
+			builders = append(builders, name)
+		}
+		if service.PullPolicy != types.PullPolicyNever {
+			t.Errorf("%s has the pull policy %q, want never", name, service.PullPolicy)
+		}
+	}
+	if len(builders) != 1 {
+		t.Errorf("the image is built by %v, want one service", builders)
+	}
 }
 
 // Debian 12 has podman 4.3 and Docker 20.10, which reject later options such as --start-interval.

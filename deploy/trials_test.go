@@ -63,11 +63,29 @@ func isolated(t *testing.T, script string, args ...string) {
 	passed(t, do(t, "", "unshare", append([]string{"--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", path}, args...)...))
 }
 
+// The manual's Docker commands and the nodes of compose.yaml work in a real container engine.
 func TestImage(t *testing.T) {
-	needs(t, "unshare", "ip", "redis-cli")
-	root := t.TempDir()
-	do(t, "", "image/root", root)
-	isolated(t, "image.sh", root, "image/Dockerfile")
+	needs(t, "unshare", "nsenter", "podman", "runc", "catatonit", "redis-cli")
+	dir := t.TempDir()
+	runBuildStage(t, filepath.Join(dir, "stage"))
+	for name, service := range composeProject(t).Services {
+		var variables strings.Builder
+		for variable, value := range service.Environment {
+			fmt.Fprintf(&variables, "%s=%s\n", variable, *value)
+		}
+		if err := os.WriteFile(filepath.Join(dir, name+".env"), []byte(variables.String()), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	isolated(t, "image.sh", dir)
+}
+
+// runBuildStage runs the Dockerfile's RUN instructions on this machine, so that no image has to be
+// pulled. Their absolute paths are moved below stage.
+func runBuildStage(t *testing.T, stage string) {
+	for _, line := range regexp.MustCompile(`(?m)^RUN (.*)$`).FindAllStringSubmatch(read(t, "image/Dockerfile"), -1) {
+		do(t, "..", "sh", "-c", strings.ReplaceAll(line[1], " /", " "+stage+"/"))
+	}
 }
 
 // The pods run with the user, volumes, variables and arguments that the chart sets.

@@ -2,11 +2,12 @@
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .
-RUN deploy/image/root /image
+RUN deploy/image/root /image && mkdir /data
 
 FROM scratch
 COPY --from=build /image /
-COPY --from=build --chown=65532:65532 /image/data /data
+# /image must not contain data: COPY changes the owner only of a directory that it creates.
+COPY --from=build --chown=65532:65532 /data /data
 USER 65532:65532
 WORKDIR /data
 VOLUME /data
