@@ -20,8 +20,8 @@ import (
 // rendered holds the chart's objects, by kind and name.
 type rendered map[string]runtime.Object
 
-// render renders the chart as "helm install" does. A field that is unknown to the Kubernetes API types is an error.
-func render(t *testing.T, values string) rendered {
+// renderFiles renders the chart as "helm install" does, and returns the text of each template.
+func renderFiles(t *testing.T, values string) map[string]string {
 	t.Helper()
 	chart, err := loader.Load("helm/millrace")
 	if err != nil {
@@ -40,8 +40,14 @@ func render(t *testing.T, values string) rendered {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return files
+}
+
+// render returns the chart's objects. A field that is unknown to the Kubernetes API types is an error.
+func render(t *testing.T, values string) rendered {
+	t.Helper()
 	objects := rendered{}
-	for name, text := range files {
+	for name, text := range renderFiles(t, values) {
 		if !strings.HasSuffix(name, ".yaml") {
 			continue
 		}
@@ -191,6 +197,46 @@ func TestChartIsSafeWithoutClusterAccess(t *testing.T) {
 		if got := get[*core.Secret](t, render(t, values), "Secret orders-millrace").Immutable != nil; got != want {
 			t.Errorf("%s: the Secret is immutable: %t, want %t", values, got, want)
 		}
+	}
+}
+
+// YAML reads an unquoted secret as a number or a boolean. Running clusters depend on what the Secret
+// then holds, so the chart keeps that, and warns.
+func TestChartWarnsOfUnquotedSecrets(t *testing.T) {
+	const restore = "storage: {generation: 2}, restore: {enabled: true, from: '-'}"
+	for _, c := range []struct{ values, key, holds, warnsOf string }{
+		{"password: 20270103", "password", "2.0270103e+07", "password"},
+		{"password: 0123", "password", "83", "password"},
+		{"password: yes", "password", "true", "password"},
+		{"password: 20270103, " + restore, "password", "2.0270103e+07", "password"},
+		{"clusterSecret: 20270103", "cluster-secret", "2.0270103e+07", "clusterSecret"},
+		{"clusterSecretAlternate: 12.50", "cluster-secret-alternate", "12.5", "clusterSecretAlternate"},
+		{"sentinel: {enabled: true, password: 20270103}", "sentinel-password", "2.0270103e+07", "sentinel.password"},
+		{"password: '20270103'", "password", "20270103", ""},
+		{"password: '2.0270103e+07'", "password", "2.0270103e+07", ""},
+		{"password: a, clusterSecret: null, sentinel: {password: 1}", "password", "a", ""},
+	} {
+		t.Run(c.values, func(t *testing.T) {
+			values := "{" + c.values + "}"
+			if got := get[*core.Secret](t, render(t, values), "Secret orders-millrace").Data[c.key]; string(got) != c.holds {
+				t.Errorf("the Secret holds %q, want %q", got, c.holds)
+			}
+			notes := renderFiles(t, values)["millrace/templates/NOTES.txt"]
+			if c.warnsOf == "" {
+				if strings.Contains(notes, "WARNING") {
+					t.Errorf("the notes have a warning:\n%s", notes)
+				}
+				return
+			}
+			for _, want := range []string{"WARNING: " + c.warnsOf + " ", "{.data." + c.key + "}"} {
+				if !strings.Contains(notes, want) {
+					t.Errorf("the notes lack %q:\n%s", want, notes)
+				}
+			}
+			if strings.Contains(notes, c.holds) {
+				t.Errorf("the notes reveal the secret:\n%s", notes)
+			}
+		})
 	}
 }
 

@@ -70,3 +70,23 @@ resources:
 {{- define "millrace.volume" -}}
 data{{ if gt (int .Values.storage.generation) 1 }}{{ int .Values.storage.generation }}{{ end }}
 {{- end }}
+
+{{- /*
+Warns of a secret that is not a string. Its rendering must stay as it is, because running clusters use the result.
+The arguments are the root context, the value's name, its key in the Secret, and the value.
+*/ -}}
+{{- define "millrace.warnIfUnquoted" -}}
+{{- $root := index . 0 }}
+{{- $name := index . 1 }}
+{{- $key := index . 2 }}
+{{- $value := index . 3 }}
+{{- if not (or (kindIs "string" $value) (kindIs "invalid" $value)) }}
+
+WARNING: {{ $name }} was read as a number or a boolean, so the Secret may hold other text than you wrote: 10000000 becomes 1e+07.
+Do not just add quotes, which would change the secret that is in use. Print what the Secret holds:
+
+  kubectl -n {{ $root.Release.Namespace }} get secret {{ include "millrace.secret" $root }} -o jsonpath='{.data.{{ $key }}}' | base64 -d
+
+Set {{ $name }} to that text, in quotes or with --set-string. Then rotate it; see docs/run/kubernetes.md.
+{{- end }}
+{{- end }}
