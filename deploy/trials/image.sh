@@ -55,13 +55,18 @@ healthcheck() {
   [ "${test[0]}" = CMD ] && podman exec "$1" "${test[@]:1}"
 }
 
-ready() { # ready CONTAINER
+# await CONTAINER COMMAND... polls until the command succeeds. It fails if the container exits.
+await() {
   local deadline=$((SECONDS + 300))
-  until podman exec "$1" /millrace health >/dev/null 2>&1; do
+  until "${@:2}" >/dev/null 2>&1; do
     [ "$(state "$1" Running)" = true ]
     ((SECONDS < deadline))
     sleep 0.2
   done
+}
+
+ready() { # ready CONTAINER
+  await "$1" podman exec "$1" /millrace health
   healthcheck "$1"
 }
 
@@ -141,7 +146,7 @@ has_values() {
 
 step 'a stream grows to four times the memory limit'
 limited small
-[ "$(redis-cli INFO memory | grep -oP '^maxmemory:\K\d+')" = $((limit * 3 / 4)) ]
+redis-cli INFO memory | grep -F maxmemory_human:192.00M
 awk '{ print "XADD events", NR "-0", "value", $0 }' "$dir/values" | redis-cli --pipe 2>&1 | uniq -c | tail
 has_values
 podman restart --time 60 small
@@ -154,18 +159,22 @@ podman rm --force --volumes small
 compose_node() {
   local ports
   mapfile -t ports < <(sed -n "s/^\(MILLRACE_.*_ADDR\)=:/--env=\1=$1:/p" "$dir/$1.env")
-  run --detach --name "$1" --pod compose --env-file "$dir/$1.env" --env "MILLRACE_ADDR=$1:6379" "${ports[@]}" --volume "$1:/data" millrace
+  run --detach --name "$1" --pod compose --env-file "$dir/$1.env" --env "MILLRACE_ADDR=$1:6379" "${ports[@]}" \
+    --no-hosts --volume "$dir/hosts:/etc/hosts:ro" --volume "$1:/data" millrace
 }
+tolerates_any_failure() { [ "$(podman exec n1 /millrace cluster status | grep -c 'writes continue')" = 3 ]; }
+names_a_master() { redis-cli -h 127.0.0.12 -p 26379 SENTINEL get-master-addr-by-name mymaster | paste -sd : | grep -x 'n[123]:6379'; }
 
 step 'three nodes with the variables of compose.yaml form a cluster'
-podman pod create --name compose --network none --add-host n1:127.0.0.11 --add-host n2:127.0.0.12 --add-host n3:127.0.0.13
+printf '127.0.0.1%d n%d\n' 1 1 2 2 3 3 >"$dir/hosts"
+podman pod create --name compose --network none --no-hosts
 for name in n1 n2 n3; do compose_node $name; done
 for name in n1 n2 n3; do ready $name; done
 connect n3
 export REDISCLI_AUTH=change-me
-podman exec n1 /millrace cluster status
+await n1 tolerates_any_failure
+await n2 names_a_master
 redis-cli -h 127.0.0.11 XADD jobs 1-0 task mail
-redis-cli -h 127.0.0.12 -p 26379 SENTINEL get-master-addr-by-name mymaster | paste -sd : | grep -x 'n[123]:6379'
 
 step 'the cluster accepts writes without a node, which then catches up'
 podman stop --time 60 n1
