@@ -3,7 +3,9 @@
 package clients
 
 import (
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -23,7 +25,7 @@ import (
 const connectPage = "../../docs/start/connect.md"
 
 // Each program of docs/start/connect.md stores every order once and ships it, while nodes are
-// killed and frozen.
+// killed, frozen and powered off.
 func TestRecommendedClientSetups(t *testing.T) {
 	node.Trial(t)
 	page := string(must.Get(os.ReadFile(connectPage))(t))
@@ -97,12 +99,13 @@ func (o *orderTrial) programOf(page, heading string) string {
 }
 
 // run kills each node in turn, beginning with the leader, until the server has ignored a repeated
-// XADD, which shows that a reply was lost. Then it freezes each node.
+// XADD, which shows that a reply was lost. Then it freezes each node, and powers off the master.
 func (o *orderTrial) run(command []string) {
 	const maxKills = 100
 	t := o.t
 	var producers, workers []*activity
 	producer := sentinelProgram{args: slices.Concat(command, []string{"produce"})}
+	first := o.startWithoutFirstHost(producer)
 	for i := range 2 {
 		producers = append(producers, startWriting(t, fmt.Sprint("producer-", i), 5*time.Millisecond, producer.writer(t)))
 	}
@@ -127,10 +130,17 @@ func (o *orderTrial) run(command []string) {
 		o.signal(host, syscall.SIGCONT)
 		awaitActivity(t, "after the node has resumed", all)
 	}
+	master := o.master()
+	poweredOff := time.Now()
+	o.powerOff(master)
+	awaitActivity(t, "while the master is off", all)
+	t.Log("while the master is off:", producers[0].summary(poweredOff, 0))
+	o.powerOn(master)
 	for _, p := range producers {
 		p.stop()
 	}
-	added := completedBy(producers)
+	added := append(completedBy(producers), first...)
+	slices.Sort(added)
 	o.checkStored(added)
 	o.awaitShipped(added, workers)
 	for _, a := range all {
@@ -142,6 +152,76 @@ func (o *orderTrial) run(command []string) {
 		t.Errorf("no XADD was repeated in %d kills, so the trial proves nothing", kills)
 	}
 	t.Logf("%d orders, %d kills, %d repeated XADDs ignored", len(added), kills, o.repeatedAdds())
+}
+
+// startWithoutFirstHost checks that a new producer soon gives up on the first address in its list,
+// if connecting to it hangs. It returns the orders that it has added.
+func (o *orderTrial) startWithoutFirstHost(producer sentinelProgram) []string {
+	const maxDelay = 5 * time.Second
+	orders := []string{"with-all-hosts", "without-first-host"}
+	firstAdd := func(order string) time.Duration {
+		began := time.Now()
+		must.OK(o.t, producer.writer(o.t)(order))
+		return time.Since(began)
+	}
+	usual := firstAdd(orders[0]) // mostly the program's startup, which depends on the machine's load
+	o.powerOff(0)
+	o.awaitFailoverFrom(0)
+	delay := firstAdd(orders[1]) - usual
+	o.t.Logf("a first host that is off delays the first add by %.1fs", delay.Seconds())
+	if delay > maxDelay {
+		o.t.Errorf("want a delay of less than %v", maxDelay)
+	}
+	o.powerOn(0)
+	return orders
+}
+
+// awaitFailoverFrom waits until the other hosts name another master, and can write the orders.
+func (o *orderTrial) awaitFailoverFrom(failed int) {
+	for host, addr := range o.sentinels {
+		if host == failed {
+			continue
+		}
+		sentinel := failoverSentinel(addr)
+		waittest.Until(o.t, "the Sentinel names another master", func() bool {
+			master, err := sentinel.GetMasterAddrByName(o.t.Context(), failoverMaster).Result()
+			return err == nil && strings.Join(master, ":") != o.servers[failed]
+		})
+		sentinel.Close()
+		client := o.cluster.Nodes[host].ClientAs("", failoverPassword)
+		waittest.Until(o.t, "the stream accepts writes", func() bool {
+			return client.XDel(o.t.Context(), "orders", "0-1").Err() == nil
+		})
+	}
+}
+
+// powerOff makes a host as silent as a machine without power. Unlike a node that is only frozen,
+// whose kernel still accepts connections, it lets connecting hang.
+func (o *orderTrial) powerOff(host int) {
+	o.signal(host, syscall.SIGSTOP)
+	fillBacklog(o.t, o.sentinels[host])
+	fillBacklog(o.t, o.servers[host])
+}
+
+func (o *orderTrial) powerOn(host int) {
+	o.signal(host, syscall.SIGKILL)
+	o.restart(host)
+	o.AwaitStable()
+}
+
+// fillBacklog connects to a frozen listener until the kernel drops further attempts. A connection
+// stays in the backlog after its client has closed it.
+func fillBacklog(t *testing.T, addr string) {
+	const maxBacklog = 1 << 16
+	for range maxBacklog {
+		conn, err := net.DialTimeout("tcp", addr, time.Second)
+		if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
+			return
+		}
+		must.OK(t, err)
+		conn.Close()
+	}
+	t.Fatalf("%s still accepts connections", addr)
 }
 
 func (o *orderTrial) repeatedAdds() int64 {

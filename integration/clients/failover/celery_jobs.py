@@ -9,8 +9,9 @@ from harness import SENTINELS, finish, serve
 app = Celery("celery_jobs", broker=";".join(f"sentinel://{host}:{port}/1" for host, port in SENTINELS))
 app.conf.broker_transport_options = {
     "master_name": "mymaster",
-    "sentinel_kwargs": {"password": "sentinel-secret", "socket_timeout": 0.5},
+    "sentinel_kwargs": {"password": "sentinel-secret", "socket_timeout": 0.5, "socket_connect_timeout": 0.5, "retry": None},
     "socket_timeout": 2,
+    "socket_connect_timeout": 1,
 }
 job = app.task(name="finish")(finish)
 
