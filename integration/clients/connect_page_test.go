@@ -139,7 +139,7 @@ func (o *orderTrial) run(command []string) {
 	for _, p := range producers {
 		p.stop()
 	}
-	added := append(completedBy(producers), first...)
+	added := append(completedBy(producers), first)
 	slices.Sort(added)
 	o.checkStored(added)
 	o.awaitShipped(added, workers)
@@ -155,25 +155,23 @@ func (o *orderTrial) run(command []string) {
 }
 
 // startWithoutFirstHost checks that a new producer soon gives up on the first address in its list,
-// if connecting to it hangs. It returns the orders that it has added.
-func (o *orderTrial) startWithoutFirstHost(producer sentinelProgram) []string {
-	const maxDelay = 5 * time.Second
-	orders := []string{"with-all-hosts", "without-first-host"}
-	firstAdd := func(order string) time.Duration {
-		began := time.Now()
-		must.OK(o.t, producer.writer(o.t)(order))
-		return time.Since(began)
-	}
-	usual := firstAdd(orders[0]) // mostly the program's startup, which depends on the machine's load
+// if connecting to it hangs. It returns the order that it has added.
+func (o *orderTrial) startWithoutFirstHost(producer sentinelProgram) string {
+	const (
+		order = "without-first-host"
+		limit = 5 * time.Second // the shortest default connect timeout of these clients
+	)
 	o.powerOff(0)
 	o.awaitFailoverFrom(0)
-	delay := firstAdd(orders[1]) - usual
-	o.t.Logf("a first host that is off delays the first add by %.1fs", delay.Seconds())
-	if delay > maxDelay {
-		o.t.Errorf("want a delay of less than %v", maxDelay)
+	began := time.Now()
+	must.OK(o.t, producer.writer(o.t)(order))
+	took := time.Since(began)
+	o.t.Logf("while the first host is off, the first add takes %.1fs", took.Seconds())
+	if took >= limit {
+		o.t.Errorf("want less than %v", limit)
 	}
 	o.powerOn(0)
-	return orders
+	return order
 }
 
 // awaitFailoverFrom waits until the other hosts name another master, and can write the orders.
