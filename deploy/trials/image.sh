@@ -18,7 +18,11 @@ trap 'echo "FAILED in line $LINENO: $BASH_COMMAND" >&2; [ $BASH_SUBSHELL != 0 ] 
 trap 'podman pod rm --all --force --time 0 >/dev/null; podman rm --all --force --time 0 >/dev/null' EXIT
 
 # podman's default limits can exceed those of the machine, and it needs systemd to schedule health checks.
-run() { podman run --pull never --ulimit nofile=4096:4096 --ulimit nproc=1024:1024 --no-healthcheck "$@"; }
+# It leaves a file named oom in the working directory if the container runs out of memory.
+run() (
+  cd "$dir"
+  podman run --pull never --ulimit nofile=4096:4096 --ulimit nproc=1024:1024 --no-healthcheck "$@"
+)
 
 # docker runs a command of the manual without a registry, and without publishing ports.
 docker() {
