@@ -31,28 +31,37 @@ import (
 func TestOperatorFinishesThroughANodeWithoutTheReplica(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further topology for TestOperatorLosesOnlyTheDamagedEntries")
 	suite.Heavy(t, suite.NoRace, "a further topology")
-	search(t, 1, func(t *testing.T, rng *rand.Rand) {
-		o := newOperator(rng, newCluster(t)...)
-		for round := range 2 {
-			o.placePartitions()
-			o.accumulate()
-			o.damagePacks(func() {
-				o.damageReplicas(1)
-				o.damageReplicas(2)
-			})
-			if rng.IntN(2) == 0 {
-				time.Sleep(10 * time.Second) // the nodes find deleted files by themselves
-			}
-			o.dropLostInCluster()
-			if len(o.nodes) == 1 { // the cluster was recovered
-				break
-			}
-			if round == 0 {
-				o.nodes[rng.IntN(2)].damageSnapshots(rng) // the next placement may send them
-			}
+	search(t, 1, operateCluster)
+}
+
+// With this seed, the leader rewrites a damaged pack that its follower lacks, and deletes the file.
+func TestRecoveryKeepsTheEntriesThatOneNodeHasRewritten(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further seed")
+	suite.Heavy(t, suite.NoRace, "a further seed")
+	synctest.Test(t, func(t *testing.T) { operateCluster(t, rand.New(rand.NewPCG(328226875, 0))) })
+}
+
+func operateCluster(t *testing.T, rng *rand.Rand) {
+	o := newOperator(rng, newCluster(t)...)
+	for round := range 2 {
+		o.placePartitions()
+		o.accumulate()
+		o.damagePacks(func() {
+			o.damageReplicas(1)
+			o.damageReplicas(2)
+		})
+		if rng.IntN(2) == 0 {
+			time.Sleep(10 * time.Second) // the nodes find deleted files by themselves
 		}
-		o.finish()
-	})
+		o.dropLostInCluster()
+		if len(o.nodes) == 1 { // the cluster was recovered
+			break
+		}
+		if round == 0 {
+			o.nodes[rng.IntN(2)].damageSnapshots(rng) // the next placement may send them
+		}
+	}
+	o.finish()
 }
 
 func TestListOfLostEntriesNamesThePartitionsThatNoNodeHasChecked(t *testing.T) {

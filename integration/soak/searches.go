@@ -86,6 +86,7 @@ func searches() ([]search, error) {
 		{"timing", []test{
 			{pkgDir: "integration/chaos", run: "^Test(RollingRestartIsSmooth|FollowerCatchesUp)$", args: "-seed=%", timed: true},
 			{pkgDir: "integration/chaos", run: "^TestFailoverIsLatency$", args: "-seed=% -failovers=20", timed: true},
+			{pkgDir: "integration/clients", run: "^TestRecommendedClientSetups$", args: "-seed=%", timed: true},
 		}},
 		{"chaos on bad disks", []test{{pkgDir: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -loops=-1 -backups"}}},
 		{"availability", []test{
