@@ -67,7 +67,7 @@ func TestStalledSubscribersStayWithinMaxMemory(t *testing.T) {
 			reader.Send("SUBSCRIBE c\r\n")
 			reader.SkipPast(":1\r\n")
 			message := strings.Repeat("m", row.size)
-			for range published/row.size {
+			for range published / row.size {
 				node.MustDo(t, publisher, "PUBLISH", "c", message)
 				reader.ExpectOne(node.Encode("message", "c", message))
 			}
