@@ -215,10 +215,10 @@ func (q *replyQueue) push(frame []byte, after *slot) {
 func (q *replyQueue) pushMessage(frame []byte, own bool) {
 	switch {
 	case !q.admit(len(frame)):
-	case q.lastMessage != nil && !q.hold:
-		q.addTrailing(q.lastMessage, frame)
-	case own || q.hold || len(q.held) > 0:
+	case own || q.hold || len(q.held) > 0 && q.lastMessage == nil:
 		q.held = append(q.held, frame...)
+	case q.lastMessage != nil:
+		q.addTrailing(q.lastMessage, frame)
 	default:
 		q.out.add(frame)
 	}
