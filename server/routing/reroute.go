@@ -155,7 +155,8 @@ func whole(routes []Route) bool {
 }
 
 // drain pauses a route, and reports whether its partition has answered or returned all submitted requests. It detects this by
-// submitting an empty transaction after them.
+// submitting an empty transaction after them. An unused route needs none, which matters if its replica has no leader: the
+// partition may have been placed on other nodes before this one became a member.
 func (r *slotRouter) drain(p *route) bool {
 	p.pause()
 	if !p.draining && !p.drained.Load() {
@@ -163,7 +164,11 @@ func (r *slotRouter) drain(p *route) bool {
 		for p.reading.Load() > 0 {
 			runtime.Gosched()
 		}
-		p.to().Submit([]*replication.Request{replication.Barrier(replication.Change, drainOf{r, p})})
+		if p.used.Load() {
+			p.to().Submit([]*replication.Request{replication.Barrier(replication.Change, drainOf{r, p})})
+		} else {
+			p.drained.Store(true)
+		}
 	}
 	return p.drained.Load()
 }
@@ -190,6 +195,7 @@ func (r *slotRouter) replace(old []*route, with []Route) {
 	for _, p := range old {
 		if i := slices.IndexFunc(with, func(w Route) bool { return w.To == p.to() }); i >= 0 {
 			fresh[i].target = p.target
+			fresh[i].used.Store(p.used.Load())
 			continue
 		}
 		p.to().ReturnWaiters()

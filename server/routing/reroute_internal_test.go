@@ -87,6 +87,7 @@ func TestRouterReportsARouteThatDoesNotDrain(t *testing.T) {
 		routes := []Route{{ID: 0, Assignment: hashslot.Assignment{Range: hashslot.All}, To: removed}}
 		r := newSlotRouter(Options{Routes: func() []Route { return slices.Clone(routes) }, Flush: func() {}})
 		r.reroute()
+		set(t, r, "k", "unanswered")
 		time.Sleep(time.Minute)
 		routes[0].To = remote
 		r.reroute()
@@ -95,13 +96,27 @@ func TestRouterReportsARouteThatDoesNotDrain(t *testing.T) {
 		if r.Rerouting() != 6*time.Second || r.InTransit() != 0 {
 			t.Errorf("rerouting for %s, in transit for %s", r.Rerouting(), r.InTransit())
 		}
-		removed.got[0].To.Fill(replication.Uncertain, nil)
+		removed.got[1].To.Fill(replication.Uncertain, nil)
 		r.reroute()
 		time.Sleep(time.Second)
 		if r.Rerouting() != 0 || len(remote.got) != 1 {
 			t.Errorf("after the drain: rerouting for %s, %d requests submitted", r.Rerouting(), len(remote.got))
 		}
 	})
+}
+
+// A partition may be placed on other nodes before a joining node is a member. That node's replica never has a leader.
+func TestUnusedRouteChangesWithoutItsPartition(t *testing.T) {
+	leaderless, remote := new(noting), new(noting)
+	routes := []Route{{ID: 0, Assignment: hashslot.Assignment{Range: hashslot.All}, To: leaderless}}
+	r := newSlotRouter(Options{Routes: func() []Route { return slices.Clone(routes) }, Flush: func() {}})
+	r.reroute()
+	routes[0].To = remote
+	r.reroute()
+	set(t, r, "k", "first")
+	if got := remote.values(); !slices.Equal(got, []string{"first"}) {
+		t.Errorf("the new route has received %q", got)
+	}
 }
 
 func set(t *testing.T, r *slotRouter, key, value string) {

@@ -29,6 +29,7 @@ type route struct {
 	paused   atomic.Bool // requests are held back
 	replaced atomic.Bool // requests must be rerouted
 	reading  atomic.Int32
+	used     atomic.Bool // the partition has received a request through this route, or through one that it replaces
 	drained  atomic.Bool // the partition has answered or returned all submitted requests
 	draining bool        // owned by Run's goroutine
 
@@ -59,6 +60,14 @@ func (r *route) unowned() bool { return r.ID == replication.Meta }
 // to returns the route's partition.
 func (r *route) to() Partition { return *r.target.Load() }
 
+// use returns the route's partition to a caller that passes requests to it.
+func (r *route) use() Partition {
+	if !r.used.Load() {
+		r.used.Store(true)
+	}
+	return r.to()
+}
+
 // dispatch passes requests to the partition, or holds them while paused. It returns false if the route was replaced.
 func (r *route) dispatch(reqs []*replication.Request, how func(Partition, []*replication.Request)) bool {
 	r.mu.Lock()
@@ -69,7 +78,7 @@ func (r *route) dispatch(reqs []*replication.Request, how func(Partition, []*rep
 	case r.paused.Load():
 		r.held = append(r.held, reqs...)
 	default:
-		how(r.to(), reqs)
+		how(r.use(), reqs)
 	}
 	return true
 }
@@ -134,7 +143,7 @@ func (r *route) open(first []*replication.Request) {
 		return
 	}
 	if len(r.held) > 0 {
-		r.to().Submit(r.held)
+		r.use().Submit(r.held)
 	}
 	r.held = nil
 	r.paused.Store(false)
@@ -147,7 +156,7 @@ func (r *route) readNow(reqs []*replication.Request) (taken int, later bool) {
 	if r.paused.Load() {
 		return 0, false
 	}
-	return r.to().ReadNow(reqs)
+	return r.use().ReadNow(reqs)
 }
 
 // assign records the route and its slot version in the request. It does not submit the request.
