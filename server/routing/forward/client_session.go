@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -22,6 +23,8 @@ const (
 	// client switches to a new leader.
 	sessionRetry = 20 * time.Millisecond
 	followAfter  = 250 * time.Millisecond
+	// checkEvery is how often a client with calls checks its server, and their timeouts.
+	checkEvery = pingEvery / 5
 	// pauseFor is how long new requests are held back before that switch, while earlier requests complete.
 	pauseFor = 200 * time.Millisecond
 )
@@ -44,11 +47,17 @@ type clientSession struct {
 
 // Run forwards requests until ctx ends, and then fails all remaining requests.
 func (cl *Client) Run(ctx context.Context) {
-	tick := time.NewTicker(pingEvery / 5)
-	defer tick.Stop()
 	var message []byte
+	var checked time.Time
+	var tick <-chan time.Time
+	interval := time.Duration(0) // of tick
 	for ctx.Err() == nil {
 		var again <-chan time.Time
+		if now := time.Now(); syncx.Ticks(now, checkEvery) != syncx.Ticks(checked, checkEvery) {
+			checked = now
+			cl.endSession(cl.hasFaultyServer)
+			cl.giveUp(now.Add(-giveUpAfter))
+		}
 		if cl.aclChanged.Swap(false) {
 			cl.checkACL()
 		}
@@ -61,13 +70,15 @@ func (cl *Client) Run(ctx context.Context) {
 		if cl.needsPoll() {
 			again = time.After(sessionRetry)
 		}
+		if wanted := cl.checkInterval(); wanted != interval {
+			tick, interval = syncx.NextTick(wanted), wanted
+		}
 		select {
 		case <-ctx.Done():
 		case <-cl.wake:
 		case <-again:
-		case now := <-tick.C:
-			cl.endSession(cl.hasFaultyServer)
-			cl.giveUp(now.Add(-giveUpAfter))
+		case <-tick:
+			interval = 0
 		}
 	}
 	cl.mu.Lock()
@@ -78,6 +89,15 @@ func (cl *Client) Run(ctx context.Context) {
 	cl.mu.Unlock()
 	cl.endSession(func(*clientSession) bool { return true })
 	cl.giveUp(time.Now().Add(time.Hour))
+}
+
+// checkInterval returns how often Run wakes by itself. An idle client only sends its pings, at the same times
+// as all others.
+func (cl *Client) checkInterval() time.Duration {
+	if cl.Idle() {
+		return pingEvery
+	}
+	return checkEvery
 }
 
 // needsPoll reports whether Run must check the session again soon, even without a wake-up.
@@ -185,13 +205,17 @@ func (cl *Client) isOverLocked(s *clientSession, now time.Time) bool {
 	return false
 }
 
+func pingIsDue(lastSent time.Time) bool {
+	return syncx.Ticks(time.Now(), pingEvery) != syncx.Ticks(lastSent, pingEvery)
+}
+
 // sendNext builds a message in b from the pending events and calls, and sends it. If more is true, call it again at once.
 func (cl *Client) sendNext(b []byte) (_ []byte, more bool) {
 	tracks := cl.Front.Tracks()
 	cl.mu.Lock()
 	s := &cl.current
 	calls := s.welcomed && s.leaves.IsZero() && len(cl.unsent) > 0
-	if s.server == 0 || !calls && len(s.events) == 0 && tracks == s.tracks && time.Since(s.lastSent) < pingEvery {
+	if s.server == 0 || !calls && len(s.events) == 0 && tracks == s.tracks && !pingIsDue(s.lastSent) {
 		cl.mu.Unlock()
 		return b, false
 	}

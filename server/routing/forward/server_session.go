@@ -218,8 +218,7 @@ func (s *session) handleCallEvent(kind byte, d *decode.Reader) {
 
 // write sends events until the session ends.
 func (s *session) write() {
-	ping := time.NewTicker(pingEvery)
-	defer ping.Stop()
+	ping := syncx.NextTick(pingEvery)
 	var head, last, events []byte
 	for count, pings := uint64(0), true; ; {
 		answered, replaced := uint64(0), s.obsolete.Load() || pings && s.isReplaced()
@@ -250,8 +249,8 @@ func (s *session) write() {
 		case <-s.over:
 		case <-s.due:
 			pings = false
-		case <-ping.C:
-			pings = true
+		case <-ping:
+			ping, pings = syncx.NextTick(pingEvery), true
 		}
 	}
 }
