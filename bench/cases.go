@@ -48,6 +48,7 @@ func cases() []*testCase {
 	all = append(all, followCases()...)
 	all = append(all, spreadCases()...)
 	all = append(all, groupCostCases()...)
+	all = append(all, scaleCases()...)
 	all = append(all, clientCases()...)
 	all = append(all, libraryCases()...)
 	all = append(all, pipelineCases()...)

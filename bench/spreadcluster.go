@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -43,14 +44,7 @@ func withCluster(j *job, nodes, partitions int, measure func(*spread) ([]float64
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		for _, m := range members {
-			if m.done != nil {
-				m.kill()
-				m.stop()
-			}
-		}
-	}()
+	defer discardAll(members)
 	for i, m := range members {
 		m.args = append(m.args, "--partitions", strconv.Itoa(partitions))
 		if err := j.bench.onHost(m, i); err != nil {
@@ -65,6 +59,56 @@ func withCluster(j *job, nodes, partitions int, measure func(*spread) ([]float64
 		return nil, err
 	}
 	return measure(s)
+}
+
+// withListedCluster is like withCluster, but starts all nodes at once with the same list, and waits for the
+// automatic placement. measure also gets the seconds until then.
+func withListedCluster(j *job, nodes, partitions int, measure func(s *spread, started float64) ([]float64, error)) ([]float64, error) {
+	members, err := j.bench.members(millrace, always, nodes)
+	if err != nil {
+		return nil, err
+	}
+	defer discardAll(members)
+	var list []string
+	for _, m := range members {
+		list = append(list, m.args[slices.Index(m.args, "--cluster-addr")+1])
+	}
+	began := time.Now()
+	err = errors.Join(syncx.Map(members, func(m *server) error {
+		if at := slices.Index(m.args, "--join"); at >= 0 {
+			m.args = slices.Delete(m.args, at, at+2)
+		}
+		m.args = append(m.args, "--partitions", strconv.Itoa(partitions), "--join", strings.Join(list, ","))
+		return m.run()
+	})...)
+	if err != nil {
+		return nil, err
+	}
+	s := &spread{job: j.at(members[0])}
+	if err := s.await(s.placed); err != nil {
+		return nil, err
+	}
+	return measure(s, time.Since(began).Seconds())
+}
+
+// placed returns nil once each partition with slots has a leader and three replicas.
+func (s *spread) placed() error {
+	all, err := s.partitions()
+	for _, p := range all {
+		if p.Gives != nil || p.Moves != nil || p.Node == "" || p.Slots != "" && len(p.Voters) != 3 {
+			return fmt.Errorf("partition %d is not placed", p.Partition)
+		}
+	}
+	return err
+}
+
+func discardAll(members []*server) {
+	for _, m := range members {
+		if m.done != nil {
+			m.kill()
+			m.stop()
+		}
+	}
 }
 
 func (s *spread) awaitBalancedLeaders() { time.Sleep(s.scaledDuration(8 * time.Second)) }
@@ -178,18 +222,30 @@ func (s *spread) maxOverNodes(value func(*server) (float64, error)) (largest flo
 
 // maxCPUTime returns the CPU seconds that the busiest node uses while work runs.
 func (s *spread) maxCPUTime(work func() error) (used float64, err error) {
-	before := map[*server]float64{}
-	for _, m := range s.members {
-		before[m], err = m.cpuTime()
-		if err != nil {
-			return 0, err
+	each, err := s.cpuTimes(work)
+	if err != nil {
+		return 0, err
+	}
+	return slices.Max(each), nil
+}
+
+// cpuTimes returns the CPU seconds that each node uses while work runs.
+func (s *spread) cpuTimes(work func() error) (used []float64, err error) {
+	used = make([]float64, len(s.members))
+	for i, m := range s.members {
+		if used[i], err = m.cpuTime(); err != nil {
+			return nil, err
 		}
 	}
 	if err := work(); err != nil {
-		return 0, err
+		return nil, err
 	}
-	return s.maxOverNodes(func(m *server) (float64, error) {
+	for i, m := range s.members {
 		now, err := m.cpuTime()
-		return now - before[m], err
-	})
+		if err != nil {
+			return nil, err
+		}
+		used[i] = now - used[i]
+	}
+	return used, nil
 }
