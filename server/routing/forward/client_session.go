@@ -23,7 +23,7 @@ const (
 	// client switches to a new leader.
 	sessionRetry = 20 * time.Millisecond
 	followAfter  = 250 * time.Millisecond
-	// checkEvery is how often a client with calls checks its server, and their timeouts.
+	// checkEvery is how often a client checks its server and its timeouts; see checkInterval.
 	checkEvery = pingEvery / 5
 	// pauseFor is how long new requests are held back before that switch, while earlier requests complete.
 	pauseFor = 200 * time.Millisecond
@@ -91,10 +91,13 @@ func (cl *Client) Run(ctx context.Context) {
 	cl.giveUp(time.Now().Add(time.Hour))
 }
 
-// checkInterval returns how often Run wakes by itself. An idle client only sends its pings, at the same times
-// as all others.
+// checkInterval returns how often Run wakes by itself. While no timeout is near, it only sends its pings, at
+// the same times as all other clients.
 func (cl *Client) checkInterval() time.Duration {
-	if cl.Idle() {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	s := &cl.current
+	if len(cl.calls) == 0 && s.welcomed && s.leader == s.server && time.Since(s.heard) < silentFor/2 {
 		return pingEvery
 	}
 	return checkEvery

@@ -93,13 +93,15 @@ type world struct {
 	forward.Router
 	partition
 	down    [4]atomic.Bool // by node
+	frozen  [4]atomic.Bool // by node: it sends nothing, but counts as up
+	flushed atomic.Int32   // how often all tracked keys were invalidated
 	client  *forward.Client
 	replies chan string
 }
 
-func (*world) Flush()                                 {}
-func (*world) Tracks() bool                           { return false }
-func (*world) Changed(*replication.Request, []string) {}
+func (*world) Flush()                                   {}
+func (*world) Tracks() bool                             { return false }
+func (w *world) Changed(*replication.Request, []string) { w.flushed.Add(1) }
 
 func (w *world) ReplicaNodes(replication.PartitionID) []uint64 {
 	return slices.DeleteFunc([]uint64{2, 3}, func(node uint64) bool { return w.down[node].Load() })
@@ -124,7 +126,7 @@ func inWorld(t *testing.T, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{partition: partition{sessions: map[uint64]uint64{}, afterRun: func() {}}, replies: make(chan string, 10)}
 		w.leader.Store(2)
-		network := rpctest.Network{Drop: func(from, to uint64) bool { return w.down[from].Load() || w.down[to].Load() }}
+		network := rpctest.Network{Drop: func(from, to uint64) bool { return w.frozen[from].Load() || w.down[from].Load() || w.down[to].Load() }}
 		node := func(id uint64) *forward.Forwarder {
 			return forward.New(forward.Options{RPC: network.Add(id), Boot: 1, Table: table, Front: w, Router: w, Cluster: w})
 		}
@@ -150,6 +152,22 @@ func TestRequestsRunInTheirOrder(t *testing.T) {
 		w.submit("a", "b", "c")
 		if got := <-w.replies + <-w.replies + <-w.replies; got != "abc" || !slices.Equal(w.ran, []string{"a", "b", "c"}) {
 			t.Errorf("replies %q, ran %q", got, w.ran)
+		}
+	})
+}
+
+// Until the session ends, clients keep cached keys whose invalidations they no longer receive.
+func TestIdleClientLeavesASilentServerAfterThreeSeconds(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		time.Sleep(time.Second)
+		synctest.Wait()
+		w.frozen[2].Store(true)
+		w.flushed.Store(0)
+		time.Sleep(2900 * time.Millisecond)
+		early := w.flushed.Load()
+		time.Sleep(250 * time.Millisecond)
+		if late := w.flushed.Load(); early != 0 || late == 0 {
+			t.Errorf("%d invalidations after 2.9 s, and %d after 3.15 s", early, late)
 		}
 	})
 }
