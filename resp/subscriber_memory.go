@@ -11,8 +11,10 @@ import (
 const (
 	// The memory is checked whenever messages of 1/checkShare of its limit have been queued.
 	checkShare = 200
-	// Clients are disconnected within 1/reserveShare of the limit, because their memory is not free at once.
+	// Clients are disconnected within 1/reserveShare of the limit.
 	reserveShare = 16
+	// A backlog counts twice. Once dropped, it stays in the heap until the next GC cycle, while the others grow.
+	backlogWeight = 2
 	// The backlogs may always take 1/backlogShare of the limit, so that clients that keep up stay connected
 	// to a node that is full of data.
 	backlogShare = 32
@@ -25,29 +27,30 @@ func (srv *Server) countPushed(bytes int) {
 	}
 }
 
-// shedSubscribers disconnects the subscribers and monitors with the largest backlogs, while the node is
-// at its memory limit.
+// shedSubscribers disconnects the subscribers and monitors with the largest backlogs, while these exceed
+// their share of the free memory.
 func (srv *Server) shedSubscribers() {
 	srv.shedding.Lock()
 	defer srv.shedding.Unlock()
-	srv.pushed.Store(0)
+	grew := srv.pushed.Swap(0) > 0
 	limit := srv.options.Memory.Max()
 	if limit == 0 {
 		return
 	}
-	excess := srv.options.Memory.Used() - (limit - limit/reserveShare)
-	if excess <= 0 {
+	used, allowed := srv.options.Memory.Used(), limit-limit/reserveShare
+	if used <= allowed && (!grew || used*backlogWeight <= allowed) {
 		return
 	}
 	backlogs, total := srv.subscriberBacklogs()
-	excess = min(excess, total-limit/backlogShare)
+	room := allowed - (used - total)
+	excess := total - max(room/backlogWeight, limit/backlogShare)
 	for _, b := range backlogs {
 		if excess <= 0 {
 			return
 		}
 		excess -= b.bytes
 		srv.evicted.Add(1)
-		srv.log.Warn("maxmemory reached; closed the subscriber with the largest backlog",
+		srv.log.Warn("unread messages take too much memory; closed the subscriber with the largest backlog",
 			"code", "client-backlog-evicted", "client", b.remote, "bytes", b.bytes)
 		b.mu.Lock()
 		b.replies.evict()
