@@ -22,11 +22,7 @@ const foundersSetting = "founders"
 const unplacedSetting = "founders-unplaced"
 
 // UnplacedFounders returns the value of unplacedSetting, or 0.
-func UnplacedFounders(s *meta.State) int {
-	text, _ := s.Setting(unplacedSetting)
-	n, _ := strconv.Atoi(text)
-	return n
-}
+func UnplacedFounders(s *meta.State) int { return numberSetting(s, unplacedSetting) }
 
 // EndFirstPlacement leaves any further placement to the usual rules.
 func (m *Meta) EndFirstPlacement(ctx context.Context) error { return m.Unset(ctx, unplacedSetting) }
@@ -44,8 +40,10 @@ func (g *group) awaitsPlacement(s *meta.State) bool {
 }
 
 // awaitedFounders returns the value of foundersSetting, or 0.
-func awaitedFounders(s *meta.State) int {
-	text, _ := s.Setting(foundersSetting)
+func awaitedFounders(s *meta.State) int { return numberSetting(s, foundersSetting) }
+
+func numberSetting(s *meta.State, name string) int {
+	text, _ := s.Setting(name)
 	n, _ := strconv.Atoi(text)
 	return n
 }
