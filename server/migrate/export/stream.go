@@ -51,13 +51,15 @@ type entryList struct {
 }
 
 func (r *Report) entriesOfStream(s *keyspace.StreamValue) entryList {
-	kept, omitted := merged.WithoutOrphans(entriesOf(s), s)
-	r.Losses[lostDeletedKeys] += int(omitted)
-	return entryList{kept, s.Len() - omitted}
+	return r.withoutOrphans(entryList{entriesOf(s), s.Len()}, s)
 }
 
 func (r *Report) entriesOfTopic(t *flatTopic) entryList {
-	kept, omitted := merged.WithoutOrphans(t.Entries, slices.Collect(t.Shards)...)
+	return r.withoutOrphans(entryList{t.Entries, t.Len()}, slices.Collect(t.Shards)...)
+}
+
+func (r *Report) withoutOrphans(entries entryList, shards ...*keyspace.StreamValue) entryList {
+	kept, omitted := merged.WithoutOrphans(entries.all, shards...)
 	r.Losses[lostDeletedKeys] += int(omitted)
-	return entryList{kept, t.Len() - omitted}
+	return entryList{kept, entries.length - omitted}
 }
