@@ -48,8 +48,6 @@ type Options struct {
 	Joins, Founds bool
 	// Founders is the number of nodes that the Seeker found, including this one; see AwaitFounders.
 	Founders int
-	// Replicas is the replication factor of a cluster that this node creates, or 0 for all nodes.
-	Replicas int
 
 	FS  vfs.FS
 	Dir string // where peers.json is
