@@ -184,6 +184,13 @@ func (p *Partition) raftConfig(id raft.ServerID) *raft.Config {
 // Fresh reports, after Start, whether the log was empty.
 func (p *Partition) Fresh() bool { return p.fresh }
 
+// HasRunCommands reports whether any applied log entry has had a command.
+func (p *Partition) HasRunCommands() bool {
+	p.state.mu.RLock()
+	defer p.state.mu.RUnlock()
+	return p.state.time != 0
+}
+
 // Ready blocks until this replica has applied everything that was acknowledged before its startup. It determines that index as the
 // leader, or obtains it from the leader. It then serves reads and writes, and notifies clients of what it applies. If the node has
 // peers, Run must have been called. The error may be a LaterStartError.

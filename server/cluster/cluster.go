@@ -48,6 +48,8 @@ type Options struct {
 	Joins, Founds bool
 	// Founders is the number of nodes that the Seeker found, including this one; see AwaitFounders.
 	Founders int
+	// Replicas is the replication factor of a cluster that this node creates, or 0 for all nodes.
+	Replicas int
 
 	FS  vfs.FS
 	Dir string // where peers.json is
@@ -242,13 +244,10 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	if err := c.Meta.meta.Ready(ctx); err != nil {
 		return err
 	}
-	if c.peers == nil && !c.Meta.State().Begun() {
+	if c.joiner.mustBootstrap() {
 		if err := c.joiner.bootstrap(ctx); err != nil {
 			return err
 		}
-	}
-	if err := c.joiner.recordFounders(ctx); err != nil {
-		return err
 	}
 	if err := c.joiner.agreeOnDatabases(ctx); err != nil {
 		return err

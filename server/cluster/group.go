@@ -19,6 +19,8 @@ const metaGroup uint32 = 0
 // Group is this node's replica of a Raft group. replication.Partition implements it. TransferTo(0) lets Raft choose the node.
 type Group interface {
 	Leader() (node, term uint64, known bool)
+	Leads() bool
+	HasRunCommands() bool
 	Members() ([]replication.Member, error)
 	CommittedMembers() []replication.Member
 	AddLearner(node uint64) error

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -145,50 +144,6 @@ func (c *Cluster) self() nodeJSON {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return nodeJSON{ID: meta.FormatID(c.o.Node), Addr: c.o.Addr, Client: c.client, Name: c.o.Name}
-}
-
-// bootstrap makes this node the first member of a new cluster. It first waits until the node leads all its groups as their only voter:
-// once the cluster exists, a restart treats the node as a member, and would not initialize such groups.
-func (jn *joiner) bootstrap(ctx context.Context) error {
-	for _, g := range jn.c.Groups.groups() {
-		leads := func() bool {
-			node, _, known := g.Leader()
-			return known && node == jn.c.o.Node
-		}
-		if err := syncx.Until(ctx, busyPace, leads); err != nil {
-			return err
-		}
-	}
-	n := jn.c.self()
-	_, err := jn.c.Meta.propose(ctx, meta.CmdBegin, jn.c.o.Cluster, strconv.FormatUint(uint64(jn.c.o.Partitions), 10), n.ID, n.Addr, n.Client, n.Name)
-	level := jn.firstLevel()
-	if err != nil || level == feature.First {
-		return err
-	}
-	err = jn.c.Meta.raise(ctx, level)
-	if jn.c.o.Fresh && level >= feature.Operations {
-		err = errors.Join(err, jn.c.Meta.Set(ctx, spreadSetting, "yes"))
-	}
-	if jn.c.o.Fresh && level >= feature.Learners {
-		err = errors.Join(err, jn.c.Meta.Set(ctx, voterLimitSetting, "yes"))
-	}
-	for _, g := range jn.c.Groups.groups() {
-		err = errors.Join(err, g.Raise(level))
-	}
-	return err
-}
-
-// firstLevel returns the log feature level of a new cluster. With a fresh data directory it is the highest level that this binary
-// supports, as there is no older version to roll back to. The directory of a standalone node keeps its level.
-func (jn *joiner) firstLevel() uint32 {
-	if jn.c.o.Fresh {
-		return jn.c.o.Program.MaxLevel
-	}
-	level := uint32(feature.First)
-	for _, g := range jn.c.Groups.groups() {
-		level = max(level, g.Level())
-	}
-	return level
 }
 
 // askEach tries the addresses in turn until a node responds, or rejects this node permanently.

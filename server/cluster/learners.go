@@ -47,11 +47,13 @@ func LearnersOf(s *meta.State, partition uint32) []uint64 {
 }
 
 // learners returns the permanent learners of the group.
-func (g *group) learners(s *meta.State) []uint64 {
-	if g.number == metaGroup {
+func (g *group) learners(s *meta.State) []uint64 { return learnersOfGroup(s, g.number) }
+
+func learnersOfGroup(s *meta.State, group uint32) []uint64 {
+	if group == metaGroup {
 		return Learners(s)
 	}
-	return LearnersOf(s, g.number-1)
+	return LearnersOf(s, group-1)
 }
 
 // LimitsVoters reports whether the cluster limits its voters by default. A cluster created by an earlier version does not.

@@ -67,6 +67,9 @@ func (r *reconciler) reconcileOnce(ctx context.Context, g *group) time.Duration 
 		r.updateLearners(ctx, g, state)
 		state = r.c.Meta.State()
 	}
+	if g.awaitsPlacement(state) {
+		return idlePace
+	}
 	s, err := r.situation(ctx, g, state)
 	if err != nil {
 		return idlePace

@@ -207,17 +207,20 @@ func (s *Set) start(ctx context.Context, pt *Partition, member func(group uint32
 // Ready blocks until the replicas for which needed returns true have all previously acknowledged writes. It is for cluster nodes.
 func (s *Set) Ready(ctx context.Context, needed func(*Partition) bool) error {
 	return s.eachConcurrently(func(pt *Partition) error {
-		if !needed(pt) {
-			return nil
+		for needed(pt) { // the partition may be placed on other nodes meanwhile
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-pt.ready:
+				if needed(pt) {
+					return pt.unready
+				}
+			case <-pt.replaces:
+				return nil // the replica was replaced, and the caller retries with the new one
+			case <-syncx.NextTick(syncx.Tick):
+			}
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-pt.ready:
-			return pt.unready
-		case <-pt.replaces:
-			return nil // the replica was replaced, and the caller retries with the new one
-		}
+		return nil
 	})
 }
 

@@ -122,7 +122,7 @@ func Open(o Options) (*Membership, error) {
 		Node: o.Origin.Node, Boot: o.Origin.Boot, Cluster: dir.Node().ClusterID, Partitions: uint32(dir.Node().Partitions), Databases: c.Databases,
 		Program: o.Program, Fresh: o.Origin.Boot == 1, Zone: c.Zone, Rules020: o.Disk.Before030,
 		Addr: c.ClusterAddress(e.Listener.Addr().String()), Join: c.JoinAddrs(), Joins: c.Join != "", Founds: e.Founds, Founders: e.Founders,
-		FS: dir.FS(), Dir: dir.Dir(),
+		Replicas: c.ReplicasIn(true), FS: dir.FS(), Dir: dir.Dir(),
 		Secret: c.ClusterSecret, AlternateSecret: c.ClusterSecretAlternate, TLS: e.TLS, NoAuthentication: c.ClusterSecret == "" && e.TLS == nil,
 		Listener: e.Listener, Dial: e.o.Dial, Intercept: e.o.Intercept, ElectionTimeout: c.ElectionTimeout, Wall: o.Wall,
 		Stores:     replication.Stores{Log: raftstore.NewLog(m.snapshots), Stable: raftstore.NewStable(m.group), Snapshots: m.snapshots},

@@ -8,7 +8,8 @@
 //  6. A node's load exceeds another's by a tenth of its memory or disk, or by two replicas: a replica is moved.
 //
 // Rules 2 to 6 wait until no replica is moving, and all nodes are up or have been down for DownFor. They skip partitions that an
-// operator has pinned. A moving replica counts as being at its destination.
+// operator has pinned. A moving replica counts as being at its destination. First applies rule 2 to all
+// partitions of a new cluster at once.
 //
 // Invariants:
 //

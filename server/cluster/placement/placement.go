@@ -91,6 +91,31 @@ func Next(c *Cluster) []Operation {
 	return nil
 }
 
+// First returns the operations that place all partitions of a new cluster at once, except partition 0.
+func First(c *Cluster) (ops []Operation) {
+	v := newView(c)
+	for i := range v.Partitions {
+		p := &v.Partitions[i]
+		if !v.spreads || p.Number == 0 || p.Nodes != nil || p.Pinned {
+			continue
+		}
+		nodes := v.choose(p)
+		if len(nodes) < v.Replicas {
+			return nil
+		}
+		for _, id := range nodes {
+			v.byID[id].add(p)
+		}
+		ops = append(ops, Operation{Place, p.Number, nodes, v.byFactor()})
+	}
+	return ops
+}
+
+// EmptyZero is the operation that moves the slots of partition 0 to a partition that can be placed.
+var EmptyZero = Operation{Kind: Empty, Why: "partition 0 stays on all nodes"}
+
+func (v *view) byFactor() string { return fmt.Sprintf("the replication factor is %d", v.Replicas) }
+
 func (n *Node) lost() bool { return n.Leaving || n.Down >= DownFor }
 
 func (v *view) replaceLost() (ops []Operation) {
@@ -125,7 +150,6 @@ func (v *view) replaceLost() (ops []Operation) {
 func (v *view) count() *Operation {
 	for i := range v.Partitions {
 		p := &v.Partitions[i]
-		why := fmt.Sprintf("the replication factor is %d", v.Replicas)
 		switch {
 		case p.Pinned:
 		case !v.spreads && p.Nodes != nil && v.members == len(v.usable):
@@ -133,11 +157,11 @@ func (v *view) count() *Operation {
 		case !v.spreads:
 		case p.Number == 0:
 			if p.Slots > 0 && len(v.Partitions) > 1 {
-				return &Operation{Kind: Empty, Why: "partition 0 stays on all nodes"}
+				return new(EmptyZero)
 			}
 		case len(p.Nodes) != v.Replicas:
 			if nodes := v.choose(p); len(nodes) == v.Replicas {
-				return &Operation{Place, p.Number, nodes, why}
+				return &Operation{Place, p.Number, nodes, v.byFactor()}
 			}
 		}
 	}

@@ -149,6 +149,23 @@ func TestOrdersEndWithEachPartitionInAsManyZonesAsCanBe(t *testing.T) {
 	}
 }
 
+func TestFirstPlacementLeavesNothingToMove(t *testing.T) {
+	for nodes := 4; nodes <= 21; nodes++ {
+		for _, zones := range []int{0, 2, 3} {
+			w := newWorld(rand.New(rand.NewPCG(1, 0)), nodes, zones, 2*nodes, 1)
+			for i := range w.Partitions {
+				w.Partitions[i].Nodes = nil
+			}
+			for _, o := range placement.First(&w.Cluster) {
+				w.carryOut(o)
+			}
+			if later, found := placement.Next(&w.Cluster), w.faults(); later != nil || found != nil {
+				t.Errorf("%d nodes in %d zones: %v %v", nodes, zones, later, found)
+			}
+		}
+	}
+}
+
 func TestRules(t *testing.T) {
 	for name, row := range map[string]struct {
 		change func(*world)

@@ -1,8 +1,8 @@
 // Package reshard splits and merges partitions, and moves their replicas between nodes.
 //
 // An operation is a record in the meta group. An operator starts one (operations.go), or the rebalancer does, on the leader of the meta
-// group, by the rules of package placement (rebalance.go). A replica move needs nothing more here: package cluster changes the Raft
-// configuration. A split or a merge is a slot migration, which the leader of the source partition drives (migrate.go):
+// group, by the rules of package placement (rebalance.go, first_placement.go). A replica move needs nothing more here: package cluster
+// changes the Raft configuration. A split or a merge is a slot migration, which the leader of the source partition drives (migrate.go):
 //
 //  1. Prepare: all voters of the source and the target are up and have caught up. While one is down, no further batch moves.
 //  2. The source commits the export of a batch of slots. Each of its replicas keeps the batch in memory.

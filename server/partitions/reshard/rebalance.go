@@ -56,6 +56,7 @@ func (r *Resharder) RunRebalancer(ctx context.Context) {
 	if r.Live.Config().AutoPartitions {
 		r.Logger.Info("automatic splits are deferred until this node has observed which keys are used together", "for", routing.CrossSlotWindow)
 	}
+	p.placeNewCluster(ctx)
 	syncx.EveryTick(ctx, time.Second, func() {
 		r.CrossSlotUse.Turn(time.Now())
 		if r.Meta.IsLeader() && cluster.LevelOf(r.Meta.State()) >= feature.SlotMigration && !r.Replicas.Follows() {
@@ -69,7 +70,11 @@ func (re *rebalancer) rebalance(ctx context.Context) {
 	if polled.Version != state.Version() {
 		return // wait until the polled node status reflects the latest change of the meta state
 	}
-	for _, o := range placement.Next(re.cluster(state, polled)) {
+	re.start(ctx, state, placement.Next(re.cluster(state, polled)))
+}
+
+func (re *rebalancer) start(ctx context.Context, state *meta.State, operations []placement.Operation) {
+	for _, o := range operations {
 		within, cancel := context.WithTimeout(ctx, time.Minute)
 		words, err := re.words(within, state, o)
 		if err == nil {

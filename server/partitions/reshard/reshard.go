@@ -60,6 +60,7 @@ type Meta interface {
 	Operate(ctx context.Context, words ...string) error
 	IsLeader() bool
 	Spreads() bool
+	EndFirstPlacement(context.Context) error
 }
 
 // Links reports which nodes are reachable.
