@@ -45,7 +45,7 @@ docker() {
 manual() {
   local command
   command=$(grep -oP "(^    \\$ |\`)\\K$*[^\`]*" docs/start/install.md)
-  eval "$command"
+  eval "${command//monday.backup/$dir/monday.backup}"
 }
 
 state() { podman inspect --type container --format "{{.State.$2}}" "$1"; } # state CONTAINER FIELD
@@ -76,7 +76,7 @@ ready() { # ready CONTAINER
 
 step 'the commands of the manual start a node'
 manual docker build
-manual docker run
+manual docker run -d
 ready millrace
 connect millrace
 manual redis-cli -a
@@ -86,10 +86,11 @@ jobs=$(redis-cli XRANGE jobs - +)
 podman image inspect --format 'size of the image: {{.Size}}' millrace
 
 step 'subcommands find the node and its password, and can write temporary files'
-manual docker exec millrace
-podman exec millrace /millrace backup --to - >"$dir/backup"
+manual docker exec millrace /millrace health
+backup=$dir/monday.backup
+manual docker exec millrace /millrace backup
 redis-cli DEL jobs
-podman exec --interactive millrace /millrace import --from - <"$dir/backup"
+podman exec --interactive millrace /millrace import --from - <"$backup"
 [ "$(redis-cli XRANGE jobs - +)" = "$jobs" ]
 
 has_jobs() {
@@ -106,7 +107,7 @@ step 'stop is a clean shutdown, and a new container finds the data in the volume
 docker stop -t 60 millrace
 [ "$(state millrace ExitCode)" = 0 ]
 podman rm --volumes millrace
-manual docker run
+manual docker run -d
 has_jobs
 
 step 'the health command fails while the node is frozen, and the node starts after a kill'
@@ -115,6 +116,13 @@ if healthcheck millrace; then false; fi
 podman kill millrace
 podman wait millrace
 podman start millrace
+has_jobs
+podman rm --force millrace
+
+step 'a backup is restored into an empty volume'
+podman volume rm millrace
+manual docker run --rm
+manual docker run -d
 has_jobs
 podman rm --force millrace
 
@@ -172,7 +180,9 @@ names_a_master() { redis-cli -h 127.0.0.12 -p 26379 SENTINEL get-master-addr-by-
 step 'three nodes with the variables of compose.yaml form a cluster'
 printf '127.0.0.1%d n%d\n' 1 1 2 2 3 3 >"$dir/hosts"
 podman pod create --name compose --network none --no-hosts
-for name in n1 n2 n3; do compose_node $name; done
+compose_node n1
+await n1 healthcheck n1 # a node that waits for the others is alive
+for name in n2 n3; do compose_node $name; done
 for name in n1 n2 n3; do ready $name; done
 connect n3
 export REDISCLI_AUTH=change-me

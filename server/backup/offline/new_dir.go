@@ -25,12 +25,15 @@ type newDir struct {
 	packs *tiered.Import
 }
 
-// createDir creates the data directory dir, and calls fill to seed its partitions. dir must be absent or empty. After an error, or a
-// crash before completion, dir does not exist.
+// createDir creates the data directory dir, and calls fill to seed its partitions. dir must be absent or empty.
+// After an error, or a crash before completion, dir does not exist, unless it is a mount point.
 func createDir(fs vfs.FS, dir string, partitions int, fill func(*newDir) error) error {
 	dir = filepath.Clean(dir)
-	if err := removeEmptyDir(fs, dir); err != nil {
-		return fmt.Errorf("%w: specify a new directory", err)
+	if err := checkEmpty(fs, dir); err != nil {
+		return err
+	}
+	if err := fs.Remove(dir); err != nil && !errors.Is(err, iofs.ErrNotExist) {
+		return createInPlace(fs, dir, func(part string) error { return fillDir(fs, part, partitions, fill) })
 	}
 	part := dir + ".part"
 	if err := removeUnfinished(fs, part); err != nil {
@@ -47,24 +50,25 @@ func createDir(fs vfs.FS, dir string, partitions int, fill func(*newDir) error) 
 }
 
 // CheckNew returns the error that Restore would return for a non-empty directory.
-func CheckNew(dir string) error {
-	if list, _ := vfs.OS().ReadDir(dir); len(list) > 0 {
-		return fmt.Errorf("%s is not empty: specify a new directory", filepath.Clean(dir))
+func CheckNew(dir string) error { return checkEmpty(vfs.OS(), filepath.Clean(dir)) }
+
+// checkEmpty returns an error if dir has files, other than those of the file system or of an interrupted attempt.
+func checkEmpty(fs vfs.FS, dir string) error {
+	names, err := fs.ReadDir(dir)
+	if errors.Is(err, iofs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("%w: specify a new directory", err)
+	}
+	interrupted := slices.Contains(names, inPlaceName)
+	for _, name := range names {
+		isLeftover := interrupted && slices.Contains(inPlaceLeftovers, name)
+		if !isLeftover && name != lockName && name != "lost+found" {
+			return fmt.Errorf("%s is not empty: specify a new directory", dir)
+		}
 	}
 	return nil
-}
-
-// removeEmptyDir removes dir if it is empty. That fails for a mount point, so it is done before the work rather than after.
-func removeEmptyDir(fs vfs.FS, dir string) error {
-	switch list, err := fs.ReadDir(dir); {
-	case errors.Is(err, iofs.ErrNotExist):
-		return nil
-	case err != nil:
-		return err
-	case len(list) > 0:
-		return fmt.Errorf("%s is not empty", dir)
-	}
-	return fs.Remove(dir)
 }
 
 func fillDir(fs vfs.FS, dir string, partitions int, fill func(*newDir) error) (err error) {
@@ -115,7 +119,7 @@ func removeUnfinished(fs vfs.FS, path string) error {
 		return nil
 	}
 	segments, _ := fs.ReadDir(filepath.Join(path, storage.LogDirName)) // there are none until the first start
-	if err != nil || len(segments) > 0 || len(names) > 0 && !slices.Contains(names, "LOCK") {
+	if err != nil || len(segments) > 0 || len(names) > 0 && !slices.Contains(names, lockName) {
 		return fmt.Errorf("%s is needed as a temporary directory, but already exists: rename it, or specify another directory", path)
 	}
 	return removeAll(fs, path)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -93,6 +94,35 @@ func TestKilledRecoveryLeavesNoDirectory(t *testing.T) {
 		}
 		image = image.CrashKeepNothing()
 		if _, err := image.Stat("/new"); err != nil && !finished {
+			must.OK(t, recoverTo(t.Context(), image, "/new", "/old"))
+		}
+		if got := firstState(t, image, "/new").Hash(); got != want {
+			t.Fatalf("%d steps: hash %x, want %x", steps, got, want)
+		}
+	}
+}
+
+// A mount point cannot be replaced. After a kill at any step, no node starts on a part of the data.
+func TestRecoveryIntoAMountPoint(t *testing.T) {
+	disk := diskWith(t, "/old")
+	want := firstState(t, disk, "/old").Hash()
+	must.OK(t, errors.Join(disk.MkdirAll("/new/lost+found", 0o700), disk.SyncDir("/new"), disk.SyncDir("/")))
+	for steps, finished := 0, false; !finished; steps++ {
+		image := disk.KillProcess()
+		hook, passed := vfs.StopAfter(steps)
+		err := recoverTo(t.Context(), vfs.WithFaults(image, hook), "/new", "/old")
+		finished = passed() <= steps
+		if (err == nil) != finished {
+			t.Fatalf("%d steps: %v", steps, err)
+		}
+		image = image.CrashKeepNothing()
+		if _, err := image.Stat("/new/node.json"); err != nil && !finished {
+			if begun, _ := image.ReadDir("/new/restore.part"); len(begun) > 0 {
+				_, err := storage.Open(image, "/new", storage.Options{Identity: storage.NewIdentity})
+				if !errors.Is(err, storage.ErrDamaged) {
+					t.Fatalf("%d steps: a node that starts gets %v", steps, err)
+				}
+			}
 			must.OK(t, recoverTo(t.Context(), image, "/new", "/old"))
 		}
 		if got := firstState(t, image, "/new").Hash(); got != want {

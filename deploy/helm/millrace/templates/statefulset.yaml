@@ -59,7 +59,7 @@ spec:
               valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: http-token-key-alternate, optional: true}}
             {{- end }}
             {{- if ne $volume "data" }}
-            # A restore renames the finished directory into place, which is impossible for a mount point.
+            # Images before 0.8.0 cannot restore into a mount point.
             - {name: MILLRACE_DIR, value: /data/node}
             {{- /* Images before 0.6.0 reject the setting. */}}
             {{- if not (or (hasKey .Values.settings "require-data") (regexMatch "^v?0[.][0-5]([.]|$)" (toString .Values.image.tag))) }}
