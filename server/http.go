@@ -73,6 +73,25 @@ func tryHTTP(c *config.Config) error {
 	return ln.Close()
 }
 
+// serveWaiting answers health checks while the node searches for its cluster, until stop is called.
+func serveWaiting(ctx context.Context, c *config.Config, secure func() *tls.Config) (stop func()) {
+	addr, _ := c.HTTPAddress(c.FirstAddr())
+	if addr == "" || c.Join == "" {
+		return func() {}
+	}
+	ln, err := net.Listen("tcp", addr)
+	if err != nil {
+		return func() {} // listenForHTTP reports the error
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var serving sync.WaitGroup
+	serving.Go(func() { web.ServeWaiting(ctx, ln, secure) })
+	return func() {
+		cancel()
+		serving.Wait()
+	}
+}
+
 // addr returns the listening address, or "" if there is none.
 func (h *httpServer) addr() string {
 	if h == nil {

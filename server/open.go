@@ -117,7 +117,9 @@ func (n *Node) openDisk(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	stop := serveWaiting(ctx, c, n.webTLS())
 	identity, err := n.bootstrap.Identity(ctx, n.start.at)
+	stop()
 	if err == nil {
 		err = n.asStandby(ctx, &identity)
 	}

@@ -76,13 +76,17 @@ func (n *Node) beforeStop(ctx context.Context) {
 	}
 }
 
+// webTLS returns the source of the HTTP server's TLS configuration, or nil for plain HTTP.
+func (n *Node) webTLS() func() *tls.Config {
+	if n.live.Config().Addr == "" { // all clients must use TLS, so browsers do too
+		return n.certs.Next
+	}
+	return nil
+}
+
 // runForStart starts the components that startup needs, and those that report on the node during log replay.
 func (n *Node) runForStart(runCtx context.Context, wg *sync.WaitGroup) {
-	var secure func() *tls.Config
-	if n.live.Config().Addr == "" { // all clients must use TLS, so browsers do too
-		secure = n.certs.Next
-	}
-	n.http.run(runCtx, wg, secure)
+	n.http.run(runCtx, wg, n.webTLS())
 	n.sentinel.runServer(runCtx, wg)
 	wg.Go(func() { n.memory.Run(runCtx) }) // before log replay, which fills the heap
 	wg.Go(func() { n.life.report(n.disk.Log.Run(runCtx)) })
