@@ -46,7 +46,7 @@ func (ap *applier) apply(l *raft.Log) {
 	if err == nil {
 		err = ap.p.state.checkLevel(e.Level)
 	}
-	ap.p.group.notifyCommit(l)
+	ap.p.group.notifyCommit(l.Term, l.Index)
 	exported, skipFrom := int64(0), uint64(0)
 	if err == nil {
 		skipFrom, err = ap.p.skipper.filter(l, &e)

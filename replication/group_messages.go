@@ -2,8 +2,6 @@ package replication
 
 import (
 	"encoding/binary"
-
-	"github.com/hashicorp/raft"
 )
 
 // The messages that the replicas of a partition send each other, besides Raft's. The first byte is the kind:
@@ -66,12 +64,12 @@ func (g *group) sendTo(node uint64, kind byte, numbers ...uint64) bool {
 }
 
 // notifyCommit notifies the other replicas that an entry of this leader's term is committed.
-func (g *group) notifyCommit(l *raft.Log) {
+func (g *group) notifyCommit(term, index uint64) {
 	peers := g.peers.Load()
-	if peers == nil || g.send == nil || g.term.ours.Load() != l.Term || g.sidelined() {
+	if peers == nil || g.send == nil || g.term.ours.Load() != term || g.sidelined() {
 		return // an earlier leader may have created the entry
 	}
 	for _, node := range *peers {
-		g.sendTo(node, msgCommitted, l.Term, l.Index)
+		g.sendTo(node, msgCommitted, term, index)
 	}
 }

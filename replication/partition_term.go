@@ -37,6 +37,7 @@ func (ld *leadership) beginTerm() {
 	if ld.proposeNothing() != nil {
 		return // leadership was lost before the term began
 	}
+	applied := ld.p.Applied() // read before the check below, so that it is an entry of this term
 	servers, err := ld.p.group.servers()
 	if err != nil || ld.p.group.raft.State() != raft.Leader || ld.p.group.raft.CurrentTerm() != number {
 		return // Raft will send another notification
@@ -46,6 +47,7 @@ func (ld *leadership) beginTerm() {
 		return
 	}
 	ld.lead(number, servers)
+	ld.p.group.notifyCommit(number, applied) // reads on the followers wait for it
 }
 
 // lead begins a term in which this replica leads. It must have applied an entry of that term.

@@ -179,10 +179,16 @@ type round struct {
 	first    uint64          // the IDs of the round's first and newest request; id is 0 if the request must be resent
 	id       uint64
 	asked    time.Time
+	term     uint64 // of the leader that was asked
 	index    uint64 // the read index, which this replica must apply first
 	// clock is the leader's clock reading in its response, in Unix ms, or 0 if unknown. heard is when the response arrived.
 	clock int64
 	heard time.Time
+}
+
+// awaitsAnswer reports whether the leader of a term may still answer the round's request.
+func (r *round) awaitsAnswer(term uint64, now time.Time) bool {
+	return r.id != 0 && r.term == term && now.Sub(r.asked) < askAgain
 }
 
 // answerDue runs the reads whose read index this replica has applied.
@@ -323,7 +329,7 @@ func (ri *readIndexer) receiveResponse(id, index uint64, clock int64) {
 
 // askLeader sends a ReadIndex request for the waiting reads. Only one request is in flight at a time.
 func (ri *readIndexer) askLeader() {
-	leader, _, known := ri.leaderCheck.term.current()
+	leader, term, known := ri.leaderCheck.term.current()
 	if broken.Is(broken.ReadWithoutBarrier) {
 		defer func() { ri.receiveResponse(ri.last, ri.state.published.Load(), 0) }()
 		known = true
@@ -336,12 +342,12 @@ func (ri *readIndexer) askLeader() {
 	}
 	r := ri.asking
 	now := time.Now()
-	if r == nil || !known || r.id != 0 && now.Sub(r.asked) < askAgain {
+	if r == nil || !known || r.awaitsAnswer(term, now) {
 		ri.mu.Unlock()
 		return
 	}
 	ri.last++
-	r.id, r.asked = ri.last, now
+	r.id, r.asked, r.term = ri.last, now, term
 	if r.first == 0 {
 		r.first = r.id
 	}

@@ -41,6 +41,26 @@ func TestTransferThatFailsIsLatency(t *testing.T) {
 	})
 }
 
+// The test's network has no latency, so any delay is a timer that a read has waited for.
+func TestReadsContinueAtOnceAfterATransfer(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		g := newGroup(t, 3)
+		for range 10 {
+			time.Sleep(time.Second)
+			old := g.leader()
+			rest := g.others(old)
+			if err := old.TransferTo(rest[0].node); err != nil {
+				t.Fatal(err)
+			}
+			began := time.Now()
+			old.submit(replication.Read, "LEN", "l").want(t, ":0\r\n")
+			if took := time.Since(began); took > 20*time.Millisecond {
+				t.Errorf("a read on the previous leader has waited for %v", took)
+			}
+		}
+	})
+}
+
 // A failed transfer returns even while no entry can be committed, because its caller has more to do: a leader that is out of space
 // must report that to the others.
 func TestTransferFailsWhileNothingIsCommitted(t *testing.T) {
