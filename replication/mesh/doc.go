@@ -15,7 +15,8 @@
 //  5. Everything is bounded: the hello, frames, queued bytes, concurrent handshakes, connections per peer, and concurrent calls.
 //     Memory is allocated for bytes that have arrived, not for the size that a header declares.
 //  6. A peer that sends nothing for 3 s is considered dead, even if the TCP connection is still open: its links go down, and all its
-//     connections older than that are closed. A large message on a slow link does not count as silence.
+//     connections older than that are closed. A large message on a slow link does not count as silence, nor does a stall of this
+//     process.
 //  7. Only one process at a time runs as a given node, as far as this node can detect (see fence). A process is rejected permanently,
 //     and notified, if it is not a successor of the known process, or if the known process still responds. If the known process does
 //     not respond, a restarted process waits until the old links are down, at most 3 s.

@@ -77,11 +77,21 @@ func (f *frames) read(handle func(frame []byte) error) error {
 // idleTimeoutConn is a connection whose reads time out only after silenceTimeout without data.
 type idleTimeoutConn struct{ net.Conn }
 
-func (c idleTimeoutConn) Read(b []byte) (int, error) {
-	if err := c.SetReadDeadline(time.Now().Add(silenceTimeout)); err != nil {
-		return 0, err
+// Read waits again if it notices its deadline late. This process was then stalled: data may be waiting, or the
+// peer may have been stalled with it.
+func (c idleTimeoutConn) Read(b []byte) (n int, err error) {
+	const stalledAfter, maxWaits = pingEvery / 4, 4
+	for range maxWaits {
+		deadline := time.Now().Add(silenceTimeout)
+		if err := c.SetReadDeadline(deadline); err != nil {
+			return 0, err
+		}
+		n, err = c.Conn.Read(b)
+		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(deadline) < stalledAfter {
+			break
+		}
 	}
-	return c.Conn.Read(b)
+	return n, err
 }
 
 // write writes the queued frames and pings. It needs no deadline: the reader detects a dead peer, and a slow peer is harmless because

@@ -355,6 +355,33 @@ func TestRestartIsLoggedOnce(t *testing.T) {
 	}
 }
 
+// stalledConn returns from its first reads only after their deadlines, as in a process that lacks CPU time.
+type stalledConn struct {
+	net.Conn
+	stalls int
+}
+
+func (c *stalledConn) Read(b []byte) (int, error) {
+	if c.stalls > 0 {
+		c.stalls--
+		time.Sleep(silenceTimeout + time.Second)
+	}
+	return c.Conn.Read(b)
+}
+
+func TestOwnStallIsNotSilenceOfThePeer(t *testing.T) {
+	for stalls, want := range map[int]error{1: nil, 3: nil, 1000: os.ErrDeadlineExceeded} {
+		synctest.Test(t, func(t *testing.T) {
+			near, far := net.Pipe()
+			defer near.Close()
+			go far.Write([]byte{1})
+			if _, err := (idleTimeoutConn{&stalledConn{near, stalls}}).Read(make([]byte, 1)); !errors.Is(err, want) {
+				t.Errorf("after %d stalls: got %v, want %v", stalls, err, want)
+			}
+		})
+	}
+}
+
 // A peer that was silent and is back keeps the connections that it has opened since.
 func TestSilenceSparesNewConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -15,6 +15,8 @@ var (
 	recruit = rpc.Method[peersJSON, rpc.None]{Name: "cluster.Recruit", Public: true}
 	// getProgress returns the progress of all replicas on the called node.
 	getProgress = rpc.Method[rpc.None, []Progress]{Name: "cluster.Progress"}
+	// getReplicaProgress is like getProgress for one group. The result is zero if the node has no replica.
+	getReplicaProgress = rpc.Method[uint32, Progress]{Name: "cluster.ReplicaProgress", Timeout: askWithin}
 	// lastBoot returns the last start of the calling node that the called node has recorded. The called node then records the start in
 	// the request, unless it is zero.
 	lastBoot = rpc.Method[start, start]{Name: "cluster.LastBoot", Timeout: askWithin}

@@ -36,6 +36,7 @@ func TestCallsKeepTheirWireFormat(t *testing.T) {
 		Load:  &Load{Zone: "a", Memory: 1, MaxMemory: 2, Disk: 3, DiskSize: 4}, Program: &Program{Version: "0.3.0", MaxLevel: 3},
 	}}
 	rpctest.Golden(t, getProgress, rpc.None{}, progress)
+	rpctest.Golden(t, getReplicaProgress, 1, Progress{Group: 1, Last: 9, Applied: 8})
 
 	cluster.Rules020 = new(bool)
 	rpctest.GoldenFile(t, "cluster.Hello-rules", hello, rpc.None{}, cluster)

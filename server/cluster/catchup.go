@@ -2,7 +2,10 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"time"
+
+	"github.com/millrace-io/millrace/server/cluster/rpc"
 )
 
 // catchUp tracks a learner's progress in rounds. A round ends when the learner has the log entry that was last when the round began.
@@ -54,16 +57,16 @@ func (r *reconciler) isClose(ctx context.Context, g *group, node uint64) bool {
 
 // progressOf asks another node for the progress of its replica of a group.
 func (r *reconciler) progressOf(ctx context.Context, g *group, node uint64) (Progress, error) {
+	if node == r.c.o.Node {
+		return r.c.progressIn(g), nil
+	}
+	p, err := getReplicaProgress.Call(ctx, r.c.RPC, node, g.number)
+	if !errors.Is(err, rpc.ErrUnknownMethod) {
+		return p, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
 	list, err := r.c.progress(ctx, node)
-	if err != nil {
-		return Progress{}, err
-	}
-	for _, p := range list {
-		if p.Group == g.number {
-			return p, nil
-		}
-	}
-	return Progress{}, nil
+	p, _ = of(list, g.number)
+	return p, err
 }

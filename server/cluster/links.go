@@ -43,6 +43,7 @@ func (c *Cluster) handle() {
 	requestJoin.Handle(c.RPC, c.joiner.answerJoin)
 	recruit.Handle(c.RPC, c.joiner.answerRecruit)
 	getProgress.Handle(c.RPC, func(context.Context, mesh.Identity, rpc.None) ([]Progress, error) { return c.ownProgress(), nil })
+	getReplicaProgress.Handle(c.RPC, c.answerReplicaProgress)
 	lastBoot.Handle(c.RPC, c.answerStart)
 }
 

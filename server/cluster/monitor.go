@@ -132,11 +132,12 @@ func (m *Monitor) addr(node uint64) string {
 }
 
 func sameConditions(a, b fitness.Assessment) bool {
-	return maps.EqualFunc(a.Nodes, b.Nodes, func(a, b fitness.Node) bool { return a.Disk == b.Disk }) &&
-		maps.EqualFunc(a.Links, b.Links, func(a, b fitness.Link) bool { return a.Condition == b.Condition })
+	sameDisk := func(a, b fitness.Node) bool { return a.Disk == b.Disk && a.OnProbation == b.OnProbation }
+	sameLink := func(a, b fitness.Link) bool { return a.Condition == b.Condition && a.OnProbation == b.OnProbation }
+	return maps.EqualFunc(a.Nodes, b.Nodes, sameDisk) && maps.EqualFunc(a.Links, b.Links, sameLink)
 }
 
-// logFaults logs each fault when it begins. It has its own goroutine, because the log file may be on
+// logFaults logs each fault and probation when it begins. It has its own goroutine, because the log file may be on
 // the stalled disk.
 func (m *Monitor) logFaults(ctx context.Context) {
 	var before fitness.Assessment
@@ -153,6 +154,9 @@ func (m *Monitor) logFaults(ctx context.Context) {
 					"node", meta.FormatID(id), "addr", m.addr(id),
 					"condition", string(n.Disk), "latency", max(n.Latency, n.Pending).Round(time.Millisecond))
 			}
+			if n.OnProbation && !before.Nodes[id].OnProbation {
+				logger.Info("a node's disk is on probation", "node", meta.FormatID(id), "addr", m.addr(id))
+			}
 		}
 		for p, l := range now.Links {
 			if l.Condition != before.Links[p].Condition && l.Condition.IsFault() {
@@ -162,6 +166,9 @@ func (m *Monitor) logFaults(ctx context.Context) {
 				}
 				logger.Warn("the link between two nodes is broken, flapping or slow", "code", "cluster-link-fault",
 					"from", m.addr(from), "to", m.addr(to), "condition", string(l.Condition), "one-way", l.FromA != l.FromB)
+			}
+			if l.OnProbation && !before.Links[p].OnProbation {
+				logger.Info("the link between two nodes is on probation", "from", m.addr(p.A), "to", m.addr(p.B))
 			}
 		}
 		before = now

@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 )
 
@@ -84,27 +85,35 @@ func (c *Cluster) ownProgress() []Progress {
 	all := c.Groups.groups()
 	list := make([]Progress, len(all))
 	for i, g := range all {
-		p := Progress{Group: g.number, Last: g.LastIndex(), Applied: g.Applied(), Level: g.Level()}
-		if node, term, known := g.Leader(); known {
-			p.Leader, p.Term = node, term
-		}
-		if p.Leader == c.o.Node {
-			p.Members = g.CommittedMembers()
-		}
-		if g.number != metaGroup {
-			p.Stats = c.o.Host.ReplicaStats(g.number - 1)
-		}
-		if g.number == metaGroup {
-			program := c.Versions.ownProgram()
-			p.Program = &program
-			p.Load = new(c.o.Host.Load())
-			if p.Leader == c.o.Node {
-				p.RisesIn = time.Duration(c.Versions.risesIn.Load())
-			}
-		}
-		list[i] = p
+		list[i] = c.progressIn(g)
 	}
 	return list
+}
+
+func (c *Cluster) answerReplicaProgress(_ context.Context, _ mesh.Identity, group uint32) (Progress, error) {
+	if g := c.Groups.group(group); g != nil {
+		return c.progressIn(g), nil
+	}
+	return Progress{}, nil
+}
+
+func (c *Cluster) progressIn(g *group) Progress {
+	p := Progress{Group: g.number, Last: g.LastIndex(), Applied: g.Applied(), Level: g.Level()}
+	if node, term, known := g.Leader(); known {
+		p.Leader, p.Term = node, term
+	}
+	if p.Leader == c.o.Node {
+		p.Members = g.CommittedMembers()
+	}
+	if g.number != metaGroup {
+		p.Stats = c.o.Host.ReplicaStats(g.number - 1)
+		return p
+	}
+	p.Program, p.Load = new(c.Versions.ownProgram()), new(c.o.Host.Load())
+	if p.Leader == c.o.Node {
+		p.RisesIn = time.Duration(c.Versions.risesIn.Load())
+	}
+	return p
 }
 
 // progress asks a node for the progress of its replicas.

@@ -145,14 +145,14 @@ func (r *reports) sampleDiskLocked() {
 	r.full = r.c.o.CheckSpace(0) != nil
 }
 
-// hasNews reports whether a write or a call is overdue.
+// hasNews reports whether a write or a call is overdue by more than the delay of the process explains.
 func hasNews(own fitness.Report) bool {
 	for _, l := range own.Links {
-		if max(l.Pending, l.Latest) >= reportTick+l.Sustained {
+		if own.IsOverdue(max(l.Pending, l.Latest), reportTick+l.Sustained) {
 			return true
 		}
 	}
-	return own.Disk.Pending >= reportTick
+	return own.IsOverdue(own.Disk.Pending, reportTick)
 }
 
 func sameLinks(a, b fitness.Report) bool {
@@ -226,7 +226,7 @@ func (r *reports) answer(_ context.Context, from mesh.Identity, theirs fitness.R
 }
 
 func (r *reports) receiveLocked(p *peerReport, theirs fitness.Report) {
-	if !sameLinks(p.Report, theirs) || theirs.Disk.Pending >= reportTick {
+	if !sameLinks(p.Report, theirs) || theirs.IsOverdue(theirs.Disk.Pending, reportTick) {
 		r.changed.Notify()
 	}
 	p.Report, p.received = theirs, time.Now()

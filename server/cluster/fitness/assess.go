@@ -68,8 +68,12 @@ type Node struct {
 	Latency   time.Duration // of its latest log writes, or of a read that hangs; 0 if unknown
 	Pending   time.Duration // the age of its unfinished log write
 
+	OnProbation bool // because of its disk
+
 	boot              uint64
 	delay, usualDelay time.Duration
+	peak              peak
+	starved           time.Duration // see observeDelays
 	probation         probation
 	pauses            pauses
 	connected         time.Time // since when it has had a responsive link; zero if it has none
@@ -116,13 +120,26 @@ func (p *probation) restart(now time.Time) {
 	p.until = now.Add(p.length)
 }
 
+func (p *probation) restartUnlessStarved(now time.Time, nodes ...Node) {
+	if !slices.ContainsFunc(nodes, func(n Node) bool { return n.starved > 0 }) {
+		p.restart(now)
+	}
+}
+
 func (p probation) lasts(now time.Time) bool { return now.Before(p.until) }
 
 // Assess returns the assessment that follows the previous one.
 func Assess(previous Assessment, in Input) Assessment {
 	a := Assessment{Nodes: make(map[uint64]Node, len(in.Nodes)), Links: make(map[Pair]Link, len(previous.Links))}
 	for _, id := range in.Nodes {
-		a.Nodes[id] = in.assessDisk(id, previous.Nodes[id])
+		a.Nodes[id] = previous.Nodes[id]
+		if boot := in.Reports[id].Boot; boot != 0 && boot != previous.Nodes[id].boot {
+			a.Nodes[id] = Node{boot: boot}
+		}
+	}
+	a.observeDelays(&in)
+	for id, n := range a.Nodes {
+		a.Nodes[id] = in.assessDisk(id, n)
 	}
 	a.assessLinks(previous, &in)
 	a.addCosts(in.Now)
@@ -131,37 +148,34 @@ func Assess(previous Assessment, in Input) Assessment {
 
 func (in *Input) assessDisk(id uint64, n Node) Node {
 	r := in.Reports[id]
-	if r.Boot != 0 && r.Boot != n.boot {
-		n = Node{boot: r.Boot}
-	}
 	n.Full, n.Latency, n.Pending = r.Disk.Full, r.Disk.Latest, r.Disk.Pending
 	n.Low, n.CopySpace = r.Disk.Low, r.Disk.CopySpace
-	n.delay, n.usualDelay = r.Delay, r.UsualDelay
 	n.servable, n.unjudged, n.faultyLinks, n.cost = false, false, 0, cost{}
 	reference := in.diskOfPeers(id)
-	keepsPausing := n.pauses.observe(n.Pending-delayFactor*r.Delay, reference, in.Now)
+	keepsPausing := n.pauses.observe(n.Pending-delayFactor*n.delay, reference, in.Now)
 	if keepsPausing {
 		n.Latency = n.pauses.length
 	}
 	// A read that hangs does not stall the node, which can still commit if no other node is better.
-	readHangs := r.Disk.Read-delayFactor*r.Delay >= StallAfter(in.ElectionTimeout)
+	readHangs := r.Disk.Read-delayFactor*n.delay >= StallAfter(in.ElectionTimeout)
 	if readHangs {
 		n.Latency = max(n.Latency, r.Disk.Read)
 	}
 	switch {
-	case n.Pending-r.Delay >= StallAfter(in.ElectionTimeout):
+	case n.Pending-max(n.delay, delayFactor*n.starved) >= StallAfter(in.ElectionTimeout):
 		n.Disk = Stalled
-		if isSlow(n.Pending, reference, r.Delay, Healthy) {
-			n.probation.restart(in.Now)
+		if isSlow(n.Pending, reference, n.delay, Healthy) {
+			n.probation.restartUnlessStarved(in.Now, n)
 		}
-	case keepsPausing, readHangs, isSlow(r.Disk.Sustained, reference, r.UsualDelay, n.Disk):
+	case keepsPausing, readHangs, isSlow(r.Disk.Sustained, reference, n.usualDelay, n.Disk):
 		n.Disk = Slow
-		n.probation.restart(in.Now)
+		n.probation.restartUnlessStarved(in.Now, n)
 	case n.probation.lasts(in.Now):
 		n.Disk = Recovering
 	default:
 		n.Disk = Healthy
 	}
+	n.OnProbation = n.probation.lasts(in.Now)
 	return n
 }
 

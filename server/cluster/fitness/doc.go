@@ -18,7 +18,7 @@
 //  1. No node is sidelined unless a quorum remains without it, and Best is empty only if no candidate
 //     has a working disk.
 //  2. Slow is relative to the other nodes, and allows for the delays of an overloaded process. If all
-//     nodes are alike, no leader has successors.
+//     nodes are alike, no leader has successors. A lack of CPU time on several nodes starts no probation.
 //  3. A node that sends no report, but is reachable, counts as healthy.
 //  4. The links to a dead node count against no other node.
 //

@@ -91,6 +91,8 @@ func (w *world) String() (s string) {
 func TestWhoMayLead(t *testing.T) {
 	const s = time.Second
 	overloaded := func(r *fitness.Report) { r.Delay, r.UsualDelay = 200*ms, 50*ms }
+	starved := func(r *fitness.Report) { r.Delay = 4 * s }
+	fed := func(r *fitness.Report) { r.Delay = 0 }
 	silent := func(r *fitness.Report) { *r = fitness.Report{} }
 	for _, row := range []struct {
 		name, want string
@@ -109,6 +111,13 @@ func TestWhoMayLead(t *testing.T) {
 		{"two slow disks of five", "EERRR", newWorld(5).disk(100*ms, 1, 2)},
 		{"all disks are slow", "RRR", newWorld(3).disk(400*ms, 1).disk(200*ms, 2, 3)},
 		{"overload", "RRR", newWorld(3).disk(100*ms, 1).links(100*ms, 1, 2, 3).edit(overloaded, 1)},
+		{"all are starved", "RRR", newWorld(3).links(0, 1, 2, 3).edit(starved, 1, 2, 3).pass(5*s).heal().edit(fed, 1, 2, 3)},
+		{"starved nodes reconnect slowly", "RRR", newWorld(3).links(0, 1, 2).edit(starved, 1, 2, 3).pass(9*s).heal().edit(fed, 1, 2, 3)},
+		{"a starved node writes slowly", "RRR", newWorld(3).disk(s, 1).edit(starved, 1, 2, 3)},
+		{"a node freezes alone", "RRK", newWorld(3).links(0, 3, 1, 2).pass(s).heal().edit(starved, 3)},
+		{"a link is cut between starved nodes", "EER", newWorld(3).links(0, 1, 2).edit(starved, 1, 2, 3).pass(25 * s)},
+		{"a disk stalls on a starved node", "SRR", newWorld(3).pending(20*s, 1).edit(starved, 1, 2, 3)},
+		{"a link is cut after starvation", "EER", newWorld(3).edit(starved, 1, 2, 3).pass(s).edit(fed, 1, 2, 3).pass(15*s).links(0, 1, 2)},
 		{"one late timer", "ERR", newWorld(3).disk(100*ms, 1).edit(func(r *fitness.Report) { r.Delay = 200 * ms }, 1)},
 		{"below the threshold", "RRR", newWorld(3).disk(15*ms, 1)},
 		{"hysteresis", "ERR", newWorld(3).disk(100*ms, 1).pass(s).disk(15*ms, 1)},

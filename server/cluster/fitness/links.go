@@ -35,6 +35,7 @@ type Link struct {
 	Condition    Condition
 	FromA, FromB bool          // the connection that this node dials is up
 	RoundTrip    time.Duration // 0 if unknown
+	OnProbation  bool
 
 	current    time.Duration // the longer of the two nodes' latest or pending round trips
 	responsive bool
@@ -132,6 +133,9 @@ func (l *Link) countInterruption(a, b Node, in *Input) {
 		l.longest = max(l.longest, l.current)
 		l.wentDown = l.wentDown || !l.Up() && a.boot != 0 && b.boot != 0 // otherwise it may be a restart
 	}
+	if starvation(a, b) > 0 {
+		l.longest, l.wentDown, l.unsteady = 0, false, time.Time{}
+	}
 	if l.probation.lasts(in.Now) && l.wentDown {
 		l.probation.restart(in.Now)
 	}
@@ -161,7 +165,7 @@ func (l *Link) judge(a, b Node, fastest time.Duration, now time.Time) {
 		l.Condition = Healthy
 	case l.isBroken(a, b, now):
 		l.Condition = Broken
-		l.probation.restart(now)
+		l.probation.restartUnlessStarved(now, a, b)
 		if !a.connected.IsZero() && !b.connected.IsZero() {
 			l.blamesBoth = l.probation.until
 		}
@@ -171,16 +175,18 @@ func (l *Link) judge(a, b Node, fastest time.Duration, now time.Time) {
 		l.Condition = Flapping
 	case isSlow(l.RoundTrip, fastest, max(a.usualDelay, b.usualDelay), l.Condition):
 		l.Condition = Slow
-		l.probation.restart(now)
+		l.probation.restartUnlessStarved(now, a, b)
 	case !l.responsive || l.probation.lasts(now) || now.Sub(l.lastBad) < reportedWithin:
 		l.Condition = Recovering
 	default:
 		l.Condition = Healthy
 	}
 	l.degraded = since(l.degraded, l.Condition == Slow || l.Condition == Flapping, now)
+	l.OnProbation = l.probation.lasts(now)
 }
 
 func (l *Link) isBroken(a, b Node, now time.Time) bool {
+	now = now.Add(-starvation(a, b))
 	switch {
 	case l.Up():
 		return false

@@ -17,6 +17,9 @@ type Report struct {
 	Padding string `json:"padding,omitempty"`
 }
 
+// IsOverdue reports whether an operation of the node has exceeded a limit, apart from the delay of its process.
+func (r Report) IsOverdue(took, limit time.Duration) bool { return took-r.Delay >= limit }
+
 // DiskReport describes a node's disk.
 type DiskReport struct {
 	Timing // of the writes of its log
