@@ -17,6 +17,8 @@ import (
 const (
 	scaleStreams = 1000
 	scaleTopic   = "topic"
+	// scaleKey is the KEY field of the topic.
+	scaleKey = "key"
 	// scaleBatch is the COUNT of a read.
 	scaleBatch = 20
 )
@@ -35,6 +37,7 @@ type scaleTarget uint8
 const (
 	addToStreams scaleTarget = iota
 	addToTopic
+	addToTopicByKey
 	readTopic
 )
 
@@ -55,6 +58,7 @@ var scaleLoads = []scaleLoad{
 	{name: "XREADGROUP COUNT 20 on the topic", clients: 4, depth: 1, commands: 400, to: readTopic, limit: 500},
 	{name: "XADD from a cluster client", clients: 64, depth: 1, commands: 100, connects: toLeaders},
 	{name: "the same in pipelines of 64", clients: 8, depth: 64, commands: 4096, connects: toLeaders},
+	{name: "pipelines to the topic with random KEY values", clients: 8, depth: 64, commands: 4096, to: addToTopicByKey},
 }
 
 // scaleCases compare nine nodes with three. Each node leads two partitions of three replicas.
@@ -103,7 +107,7 @@ func compareScales(j *job) ([]float64, error) {
 // scaleCosts returns the mean idle CPU use in percent, and for each load the microseconds per command of
 // all nodes and of the busiest one.
 func (s *spread) scaleCosts() ([]float64, error) {
-	_, err := s.do("XQ.TOPIC", scaleTopic, "SHARDS", "64")
+	_, err := s.do("XQ.TOPIC", scaleTopic, "SHARDS", "64", "KEY", scaleKey)
 	_, failed := s.do("XGROUP", "CREATE", scaleTopic, "g", "0")
 	if err = errors.Join(err, failed); err != nil {
 		return nil, err
@@ -174,14 +178,17 @@ func (s *spread) addsByNode(addrs []string, l scaleLoad) ([][][]byte, error) {
 	leaders, err := s.leadersOfSlots()
 	adds := make([][][]byte, len(addrs))
 	for n := range scaleStreams {
-		key := fmt.Sprint("s:", n)
-		if l.to == addToTopic {
+		key, fields := fmt.Sprint("s:", n), []string{"f", payload}
+		if l.to == addToTopicByKey {
+			fields = append(fields, scaleKey, key)
+		}
+		if l.to != addToStreams {
 			key = scaleTopic
 		}
 		leader := leaders[keyspace.Slot([]byte(key))]
 		for i, addr := range addrs {
 			if l.connects != toLeaders || addr == leader {
-				adds[i] = append(adds[i], load.Command("XADD", key, "*", "f", payload))
+				adds[i] = append(adds[i], load.Command(append([]string{"XADD", key, "*"}, fields...)...))
 			}
 		}
 	}

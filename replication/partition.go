@@ -29,7 +29,7 @@ type Partition struct {
 	queue    queue
 	proposer proposer
 	outbox   outbox
-	round    *roundMember
+	round    *RoundMember
 
 	// Reads and blocked requests.
 	reader      reader
@@ -79,7 +79,7 @@ func (p *Partition) Queue(reqs []*Request) {
 		p.queue.put(reqs)
 	case p.Rounds != nil && reqs[0].logged():
 		p.queue.put(reqs)
-		p.round.join(len(reqs))
+		p.round.Join(len(reqs))
 	default:
 		p.queue.add(reqs)
 	}

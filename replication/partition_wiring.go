@@ -35,7 +35,7 @@ func (p *Partition) connect() {
 	if p.Solo != nil {
 		p.queue.bell = p.Solo.bell
 	}
-	p.round = &roundMember{rounds: p.Rounds, bell: p.queue.bell}
+	p.round = &RoundMember{rounds: p.Rounds, bell: p.queue.bell}
 	p.proposer = proposer{
 		giveUp: p.GiveUp, readOnly: p.readOnly, loads: p.Loads, follows: &p.follows, tooLarge: p.TooLarge, send: p.Send, flush: p.Flush,
 		maxGrowth: p.MaxGrowth, restrict: p.Restrict, preamble: p.Preamble,

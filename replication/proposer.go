@@ -49,7 +49,7 @@ type proposer struct {
 	term        *term
 	space       *logSpace
 	transfer    *transfer
-	round       *roundMember
+	round       *RoundMember
 	early       func(*batch) // applier.applyEarly
 
 	forwarded     atomic.Uint64 // requests forwarded to the leader, excluding resends
@@ -118,7 +118,7 @@ func (p *proposer) propose(ctx context.Context) error {
 // The apply goroutine also calls it.
 func (p *proposer) finishRound() {
 	if n, _ := p.outbox.length(); n == 0 && !p.window.isAwaited() {
-		p.round.finish()
+		p.round.Finish()
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 const (
@@ -27,12 +29,13 @@ const (
 // round, which also waits briefly for the clients that were just answered. A lone client is all that a round waits for, so it is never
 // delayed.
 //
-// Rounds only decides when a proposer is woken. Reads, internal commands and forwarded batches wake it at once, and it then takes all
-// that is queued. So no request depends on a round for its order, and no node waits for another node's round.
+// Rounds only decides when a proposer, or the forwarding client of a partition without a local replica, is woken. Reads, internal
+// commands and the requests of other nodes wake it at once, and it then takes all that is queued. So no request depends on a round for
+// its order, and no node waits for another node's round.
 type Rounds struct {
-	mu      sync.Mutex     // guards the fields below, and roundMember.waits
-	waiting []*roundMember // the partitions of the next round
-	running []*roundMember // the partitions of the current round
+	mu      sync.Mutex     // guards the fields below, and RoundMember.waits
+	waiting []*RoundMember // the partitions of the next round
+	running []*RoundMember // the partitions of the current round
 	pending int            // how many of running have not finished
 
 	queued   int // the number of requests in the next round
@@ -45,9 +48,9 @@ type Rounds struct {
 	timerAt   time.Time // when timer fires; zero if it is stopped
 }
 
-// roundMember is a partition's part in the rounds of its node. It must not refer to the partition, because Rounds may keep it after
+// RoundMember is a partition's part in the rounds of its node. It must not refer to the partition, because Rounds may keep it after
 // the partition was dropped.
-type roundMember struct {
+type RoundMember struct {
 	rounds  *Rounds
 	bell    *bell
 	waits   bool        // it is in Rounds.waiting
@@ -61,6 +64,11 @@ func NewRounds() *Rounds {
 	r.timer = time.AfterFunc(time.Hour, r.Start)
 	r.timer.Stop()
 	return r
+}
+
+// NewMember returns the part of a partition whose requests are forwarded. A round notifies wake.
+func (r *Rounds) NewMember(wake syncx.Signal) *RoundMember {
+	return &RoundMember{rounds: r, bell: &bell{rung: wake}}
 }
 
 // Start begins a round with the requests that were passed to Partition.Queue, or schedules it if it must wait.
@@ -109,9 +117,9 @@ func (r *Rounds) busyLocked(n int) bool {
 	return backlog > unbatchedBurst
 }
 
-// join adds the partition to the next round, with n more requests. It is woken at once instead if it is
+// Join adds the partition to the next round, with n more requests. It is woken at once instead if it is
 // overdue, or the node has few writes.
-func (m *roundMember) join(n int) {
+func (m *RoundMember) Join(n int) {
 	if m.overdue.Load() {
 		m.bell.ring()
 		return
@@ -133,8 +141,8 @@ func (m *roundMember) join(n int) {
 	}
 }
 
-// finish reports that the partition has no writes in flight.
-func (m *roundMember) finish() {
+// Finish reports that the partition has no writes in flight.
+func (m *RoundMember) Finish() {
 	if !m.pending.Load() && !m.overdue.Load() {
 		return
 	}

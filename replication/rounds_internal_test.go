@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// roundMembers returns the rounds of a node that has just had many writes.
-func roundMembers(n int) (*Rounds, []*roundMember) {
+// RoundMembers returns the rounds of a node that has just had many writes.
+func RoundMembers(n int) (*Rounds, []*RoundMember) {
 	r := NewRounds()
 	r.busyLocked(10_000)
-	members := make([]*roundMember, n)
+	members := make([]*RoundMember, n)
 	for i := range members {
-		members[i] = &roundMember{rounds: r, bell: newBell()}
+		members[i] = &RoundMember{rounds: r, bell: newBell()}
 	}
 	return r, members
 }
 
 // wantWoken checks which members were woken since the last call. pattern has an x for each of those, and a dot for the others.
-func wantWoken(t *testing.T, members []*roundMember, pattern string) {
+func wantWoken(t *testing.T, members []*RoundMember, pattern string) {
 	t.Helper()
 	synctest.Wait()
 	got := make([]byte, len(members))
@@ -35,33 +35,33 @@ func wantWoken(t *testing.T, members []*roundMember, pattern string) {
 
 func TestLoneClientNeverWaitsForARound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := roundMembers(2)
+		r, members := RoundMembers(2)
 		for i := range 6 {
-			members[i%2].join(1)
+			members[i%2].Join(1)
 			r.Start()
 			wantWoken(t, members, []string{"x.", ".x"}[i%2])
 			time.Sleep(5 * time.Millisecond) // of virtual time
-			members[i%2].finish()
+			members[i%2].Finish()
 		}
 	})
 }
 
 func TestRoundCollectsTheClientsOfThePreviousOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := roundMembers(3)
-		members[0].join(10)
-		members[1].join(10)
+		r, members := RoundMembers(3)
+		members[0].Join(10)
+		members[1].Join(10)
 		r.Start()
 		wantWoken(t, members, "xx.")
-		members[2].join(5)
+		members[2].Join(5)
 		r.Start()
 		time.Sleep(4 * time.Millisecond)
-		members[0].finish()
-		members[0].join(10)
+		members[0].Finish()
+		members[0].Join(10)
 		r.Start()
-		members[1].finish()
+		members[1].Finish()
 		wantWoken(t, members, "...")
-		members[1].join(10)
+		members[1].Join(10)
 		r.Start()
 		wantWoken(t, members, "xxx")
 	})
@@ -69,13 +69,13 @@ func TestRoundCollectsTheClientsOfThePreviousOne(t *testing.T) {
 
 func TestRoundWaitsOnlyBrieflyForClientsThatHaveLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := roundMembers(2)
-		members[0].join(10)
+		r, members := RoundMembers(2)
+		members[0].Join(10)
 		r.Start()
 		wantWoken(t, members, "x.")
 		time.Sleep(4 * time.Millisecond)
-		members[0].finish()
-		members[1].join(1)
+		members[0].Finish()
+		members[1].Join(1)
 		r.Start()
 		wantWoken(t, members, "..")
 		time.Sleep(2 * time.Millisecond)
@@ -86,42 +86,42 @@ func TestRoundWaitsOnlyBrieflyForClientsThatHaveLeft(t *testing.T) {
 // A partition without a leader, or with a long script, delays the others once, although its clients keep sending.
 func TestStuckPartitionDelaysOneRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := roundMembers(2)
+		r, members := RoundMembers(2)
 		stuck, healthy := members[0], members[1]
-		stuck.join(1)
+		stuck.Join(1)
 		r.Start()
 		wantWoken(t, members, "x.")
-		healthy.join(1)
+		healthy.Join(1)
 		r.Start()
 		wantWoken(t, members, "..")
 		time.Sleep(roundPatience)
 		wantWoken(t, members, ".x")
 		for range 3 {
-			healthy.finish()
-			stuck.join(1)
-			healthy.join(1)
+			healthy.Finish()
+			stuck.Join(1)
+			healthy.Join(1)
 			r.Start()
 			wantWoken(t, members, "xx")
 		}
 
-		stuck.finish()
-		healthy.finish()
-		stuck.join(2)
+		stuck.Finish()
+		healthy.Finish()
+		stuck.Join(2)
 		r.Start()
 		wantWoken(t, members, "x.")
-		healthy.join(2)
+		healthy.Join(2)
 		r.Start()
 		wantWoken(t, members, "..") // the partition has recovered, so rounds wait for it again
-		stuck.finish()
+		stuck.Finish()
 	})
 }
 
 func TestFewWritesWaitForNoRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := roundMembers(2)
+		r, members := RoundMembers(2)
 		time.Sleep(2 * busyFor)
 		for i := range 100 {
-			members[i%2].join(1)
+			members[i%2].Join(1)
 			r.Start()
 			wantWoken(t, members, []string{"x.", ".x"}[i%2])
 			time.Sleep(time.Millisecond)

@@ -18,7 +18,9 @@ func listenForHTTP(*config.Config, string, *Node, *slog.Logger) (*httpServer, er
 
 func tryHTTP(*config.Config) error { return nil }
 
-func serveWaiting(context.Context, *config.Config, func() *tls.Config) (stop func()) { return func() {} }
+func serveWaiting(context.Context, *config.Config, func() *tls.Config) (stop func()) {
+	return func() {}
+}
 
 func (*httpServer) addr() string { return "" }
 

@@ -141,6 +141,7 @@ func Open(o Options) (*Set, error) {
 		s.cuts, s.rounds = replication.NewCuts(len(replicas)), replication.NewRounds()
 		s.Forwarder = forward.New(forward.Options{
 			RPC: o.RPC, Boot: o.Origin.Boot, Table: o.Table, Front: forwardingFront{s}, Router: forwardingFront{s}, Cluster: o.Cluster,
+			Rounds: s.rounds,
 		})
 	}
 	var all []*Partition

@@ -8,6 +8,8 @@ import (
 // topicsNode implements topics.Node.
 type topicsNode struct{ *Set }
 
+func (n topicsNode) Forwards() bool { return len(n.Forwarder.Clients()) > 0 }
+
 func (n topicsNode) Allows(level uint32) bool {
 	lowest, _ := n.Levels()
 	return max(lowest, n.allowed.Load()) >= level

@@ -17,7 +17,9 @@ func ServeWaiting(ctx context.Context, ln net.Listener, secure func() *tls.Confi
 	state := overview.Writes{State: overview.WritesStart, Why: "the node is waiting to join a cluster", Do: "Start the other nodes"}
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { serveHealthz(w, state) })
-	pages.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { writeText(w, http.StatusServiceUnavailable, state.String()) })
+	pages.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+		writeText(w, http.StatusServiceUnavailable, state.String())
+	})
 	srv := &http.Server{
 		Handler: pages, MaxHeaderBytes: maxHeader, ReadTimeout: headerTimeout, WriteTimeout: responseTimeout,
 		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug),

@@ -38,6 +38,7 @@ type Client struct {
 	Send       func(to uint64, body ...[]byte) bool
 	stop       context.CancelFunc
 	wake       syncx.Signal
+	round      *replication.RoundMember
 	backlog    atomic.Int64
 	forwarded  atomic.Uint64
 	share      atomic.Pointer[hashslot.Assignment]
@@ -86,6 +87,7 @@ func newClient(f *Forwarder, id replication.PartitionID) *Client {
 		forwarder: f, id: id, Front: f.o.Front, Send: rpc.ForwardMessage.Numbered(f.o.RPC, uint32(id)),
 		wake: syncx.NewSignal(), calls: map[uint64]*call{}, waiters: map[*replication.Request]*call{},
 	}
+	a.round = f.o.Rounds.NewMember(a.wake)
 	a.share.Store(new(hashslot.Assignment))
 	return a
 }
@@ -127,6 +129,12 @@ func (cl *Client) Blocked() (b replication.Blocked) {
 
 // Submit implements routing.Partition.
 func (cl *Client) Submit(reqs []*replication.Request) {
+	cl.put(reqs)
+	cl.wake.Notify()
+}
+
+// put is like Submit, but wakes no goroutine.
+func (cl *Client) put(reqs []*replication.Request) {
 	now, bytes := time.Now(), int64(0)
 	cl.mu.Lock()
 	if cl.closed {
@@ -155,7 +163,6 @@ func (cl *Client) Submit(reqs []*replication.Request) {
 	cl.backlog.Add(bytes)
 	cl.mu.Unlock()
 	cl.forwarded.Add(uint64(len(reqs)))
-	cl.wake.Notify()
 }
 
 func sizeOf(r *replication.Request) (bytes int64) {
@@ -168,8 +175,25 @@ func sizeOf(r *replication.Request) (bytes int64) {
 	return bytes
 }
 
-// Queue implements routing.Partition.
-func (cl *Client) Queue(reqs []*replication.Request) { cl.Submit(reqs) }
+// Queue implements routing.Partition. Writes wait for the node's next round, so that they share messages.
+func (cl *Client) Queue(reqs []*replication.Request) {
+	if !changes(reqs[0]) {
+		cl.Submit(reqs)
+		return
+	}
+	cl.put(reqs)
+	cl.round.Join(len(reqs))
+}
+
+// finishRound ends this partition's part in the node's round if no call is in flight, except blocked ones.
+func (cl *Client) finishRound() {
+	cl.mu.Lock()
+	idle := cl.busy == 0
+	cl.mu.Unlock()
+	if idle {
+		cl.round.Finish()
+	}
+}
 
 // ReadNow implements routing.Partition.
 func (cl *Client) ReadNow([]*replication.Request) (taken int, later bool) { return 0, false }

@@ -53,6 +53,7 @@ func (cl *Client) Receive(node uint64, message []byte) {
 	moves := s.server == 0 || s.leader != s.server
 	cl.mu.Unlock()
 	cl.Front.Flush()
+	cl.finishRound()
 	if moves {
 		cl.wake.Notify()
 	}

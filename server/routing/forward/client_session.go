@@ -67,6 +67,7 @@ func (cl *Client) Run(ctx context.Context) {
 		if more {
 			continue
 		}
+		cl.finishRound()
 		if cl.needsPoll() {
 			again = time.After(sessionRetry)
 		}

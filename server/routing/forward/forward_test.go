@@ -96,6 +96,7 @@ type world struct {
 	frozen  [4]atomic.Bool // by node: it sends nothing, but counts as up
 	flushed atomic.Int32   // how often all tracked keys were invalidated
 	client  *forward.Client
+	rounds  *replication.Rounds
 	replies chan string
 }
 
@@ -111,11 +112,13 @@ func (w *world) Fill(_ replication.Outcome, reply []byte) { w.replies <- string(
 
 func (w *world) Returned(r *replication.Request) { w.replies <- "returned " + string(r.Args[1]) }
 
-func (w *world) submit(keys ...string) {
+func (w *world) submit(keys ...string) { w.pass(w.client.Submit, keys...) }
+
+func (w *world) pass(to func([]*replication.Request), keys ...string) {
 	for _, key := range keys {
 		args := [][]byte{[]byte("INCR"), []byte(key)}
 		command, _ := table.Resolve(args)
-		w.client.Submit([]*replication.Request{{Kind: replication.Change, Args: args, Op: command, Keys: new(commands.Keys), To: w}})
+		to([]*replication.Request{{Kind: replication.Change, Args: args, Op: command, Keys: new(commands.Keys), To: w}})
 	}
 }
 
@@ -125,10 +128,11 @@ var table = commandstest.TableAt(5)
 func inWorld(t *testing.T, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{partition: partition{sessions: map[uint64]uint64{}, afterRun: func() {}}, replies: make(chan string, 10)}
+		w.rounds = replication.NewRounds()
 		w.leader.Store(2)
 		network := rpctest.Network{Drop: func(from, to uint64) bool { return w.frozen[from].Load() || w.down[from].Load() || w.down[to].Load() }}
 		node := func(id uint64) *forward.Forwarder {
-			return forward.New(forward.Options{RPC: network.Add(id), Boot: 1, Table: table, Front: w, Router: w, Cluster: w})
+			return forward.New(forward.Options{RPC: network.Add(id), Boot: 1, Table: table, Front: w, Router: w, Cluster: w, Rounds: w.rounds})
 		}
 		for _, id := range []uint64{2, 3} {
 			r := &replica{partition: &w.partition}
@@ -152,6 +156,34 @@ func TestRequestsRunInTheirOrder(t *testing.T) {
 		w.submit("a", "b", "c")
 		if got := <-w.replies + <-w.replies + <-w.replies; got != "abc" || !slices.Equal(w.ran, []string{"a", "b", "c"}) {
 			t.Errorf("replies %q, ran %q", got, w.ran)
+		}
+	})
+}
+
+func TestBusyWritesWaitForTheirRound(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		synctest.Wait()
+		began := time.Now()
+		for range 100 { // a lone client, so fast that rounds apply
+			w.pass(w.client.Queue, "a")
+			w.rounds.Start()
+			<-w.replies
+		}
+		w.pass(w.client.Queue, "b", "c")
+		synctest.Wait()
+		if len(w.replies) > 0 {
+			t.Error("a write was sent before its round")
+		}
+		w.submit("d") // it takes the queued writes along, so their round has nothing to wait for
+		got := <-w.replies + <-w.replies + <-w.replies
+		synctest.Wait()
+		w.rounds.Start()
+		synctest.Wait()
+		w.pass(w.client.Queue, "e", "f")
+		w.rounds.Start()
+		got += <-w.replies + <-w.replies
+		if took := time.Since(began); got != "bcdef" || took > 0 {
+			t.Errorf("got the replies %q after %v, want bcdef without a delay", got, took)
 		}
 	})
 }

@@ -39,6 +39,7 @@ type Options struct {
 	Front   Frontend
 	Router  Router
 	Cluster Cluster
+	Rounds  *replication.Rounds
 }
 
 // Forwarder holds a node's forwarding clients, one for each partition that other nodes serve, and its forwarding servers, one for each

@@ -4,10 +4,12 @@ import (
 	"maps"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/topics/plan"
 )
 
 // name identifies a key.
@@ -28,6 +30,20 @@ type resolved struct {
 	readers   readers
 	followers followers
 	scans     sharedScans
+
+	mu   sync.Mutex // guards runs
+	runs plan.Runs
+}
+
+// nextUnkeyed returns the number of the next entry that may go to any shard. Runs are worth their less even
+// spread only on a node that forwards requests.
+func (t *resolved) nextUnkeyed(forwards bool) uint32 {
+	if !forwards {
+		return t.added.Add(1) - 1
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.runs.Next(time.Now())
 }
 
 func newResolved(n name, spec topic.Spec) *resolved {

@@ -23,6 +23,8 @@ type Node interface {
 	Allows(level uint32) bool
 	// HasLeader reports whether the node knows a leader of a partition.
 	HasLeader(replication.PartitionID) bool
+	// Forwards reports whether some partition has no replica on this node.
+	Forwards() bool
 	// BeginSwap keeps the mode of a database from changing until end is called. It fails during a change.
 	BeginSwap(db int) (end func(), err error)
 	// EachState calls fn with the state of each local replica, under its read lock. maintains is set if the node leads the partition,

@@ -34,7 +34,7 @@ func (r *Router) hasLeader(p plan.Partition) bool {
 
 // anyShard returns the shard for the next entry without a key.
 func (r *Router) anyShard(t *resolved, usable func(plan.Partition) bool) int {
-	return r.layout(t).Spread(t.Shards, t.added.Add(1)-1, usable)
+	return r.layout(t).Spread(t.Shards, t.nextUnkeyed(r.node.Forwards()), usable)
 }
 
 // onSpan returns a command for each partition that has shards of a span.
