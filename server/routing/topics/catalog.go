@@ -43,7 +43,7 @@ func (t *resolved) nextUnkeyed(forwards bool) uint32 {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.runs.Next(time.Now())
+	return t.runs.Next(time.Now().UnixMicro())
 }
 
 func newResolved(n name, spec topic.Spec) *resolved {

@@ -26,7 +26,7 @@ func TestOnlyFastProducersGetRuns(t *testing.T) {
 		repeats, last := 0, -1
 		for range row.bursts {
 			for range row.n {
-				shard := int(r.Next(now) % shards)
+				shard := int(r.Next(now.UnixMicro()) % shards)
 				counts[shard]++
 				if shard == last {
 					repeats++
