@@ -7,7 +7,7 @@ const (
 	// Times are in microseconds.
 	runGap   = 300
 	runBurst = 1024 * runGap
-	runsFor  = 100_000
+	runsFor  = 1_000_000
 )
 
 // Runs numbers the entries without a key for Layout.Spread. At high rates it repeats each number, so that a

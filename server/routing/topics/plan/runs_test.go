@@ -19,7 +19,7 @@ func TestOnlyFastProducersGetRuns(t *testing.T) {
 		{"a steady producer", 1, 50_000, time.Millisecond, 0, false},
 		{"small pipelines", 50, 1000, 0, time.Second, false},
 		{"a fast producer", 1, 50_000, 100 * time.Microsecond, 0, true},
-		{"large pipelines", 50, 3333, 0, time.Second, true},
+		{"large pipelines", 50, 3333, 0, 2 * time.Second, true},
 	} {
 		var r plan.Runs
 		counts, now := make([]int, shards), time.Unix(1e9, 0)
