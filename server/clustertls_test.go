@@ -55,7 +55,7 @@ func TestStrangersAreNotLetInOverTLS(t *testing.T) {
 		says string
 	}{
 		"another authority": {certified(theirs, "node"), "certificate signed by unknown authority"},
-		"no TLS":            {func(*config.Config) {}, "cannot reach any node of the cluster"},
+		"no TLS":            {func(*config.Config) {}, "cannot find or create the cluster"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := &servertest.Log{}

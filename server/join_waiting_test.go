@@ -101,7 +101,7 @@ func TestStopWhileItWaitsToJoin(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			said := make(chan struct{}, 1)
 			logger := slog.New(slog.NewTextHandler(writerFunc(func(line []byte) (int, error) {
-				if s := string(line); strings.Contains(s, "waiting to be added to a cluster") || strings.Contains(s, "cannot reach any node of the cluster") {
+				if s := string(line); strings.Contains(s, "waiting to be added to a cluster") || strings.Contains(s, "cannot find or create the cluster") {
 					select {
 					case said <- struct{}{}:
 					default:

@@ -39,6 +39,9 @@ func (g *group) awaitsPlacement(s *meta.State) bool {
 	return p.Nodes == nil && time.Since(g.ledSince) < base+time.Duration(n)*perNode
 }
 
+// AwaitedFounders returns the number of listed nodes while a new cluster waits for them, and otherwise 0.
+func (c *Cluster) AwaitedFounders() int { return awaitedFounders(c.Meta.State()) }
+
 // awaitedFounders returns the value of foundersSetting, or 0.
 func awaitedFounders(s *meta.State) int { return numberSetting(s, foundersSetting) }
 

@@ -166,7 +166,7 @@ func askEach(ctx context.Context, addrs []string, logger interface{ Warn(string,
 		}
 		if now := time.Now(); now.Sub(said) > warnEvery {
 			said = now
-			logger.Warn("cannot reach any node of the cluster; retrying",
+			logger.Warn("cannot find or create the cluster yet; retrying",
 				"code", "cluster-join-failed", "addrs", strings.Join(addrs, " "), "err", last)
 		}
 		if !syncx.Sleep(ctx, retryEvery) {

@@ -4,16 +4,23 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
 
+// reconnectsWithin is how long a node may lack a quorum without a warning, as after a pause of its process.
+const reconnectsWithin = 2 * time.Second
+
 // watchMajority periodically logs a warning while this node cannot reach a quorum, and so cannot acknowledge writes.
 func (ls *Links) watchMajority(ctx context.Context) {
 	syncx.Every(ctx, warnEvery, func() {
 		members, silent := ls.silent()
-		if !isMinority(members, len(silent)) {
+		if isMinority(members, len(silent)) && syncx.Sleep(ctx, reconnectsWithin) {
+			members, silent = ls.silent()
+		}
+		if !isMinority(members, len(silent)) || ctx.Err() != nil {
 			return
 		}
 		if ls.othersHaveQuorum() { // a recovery would split the cluster

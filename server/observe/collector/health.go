@@ -84,6 +84,9 @@ func (h *Health) WaitsFor() string {
 		return "the log needs damaged cold entries: run millrace health"
 	}
 	if h.o.Membership != nil {
+		if n := h.o.Membership.Cluster.AwaitedFounders(); n > 0 {
+			return fmt.Sprintf("the new cluster is waiting for its %d nodes to join", n)
+		}
 		if reached, members, is := h.o.Membership.Cluster.Links.Minority(); is {
 			return fmt.Sprintf("this node is waiting for a quorum: %d of %d nodes are reachable", reached, members)
 		}
@@ -100,6 +103,7 @@ func (h *Health) startFacts(f *overview.Facts) {
 		if reached, members, is := h.o.Membership.Cluster.Links.Minority(); is {
 			f.Reached, f.Members = reached, members
 		}
+		f.Founders = h.o.Membership.Cluster.AwaitedFounders()
 	}
 	f.Read = h.o.Partitions.Stats.ReadPercent()
 	f.Damaged = !h.o.Disk.Packs.Whole()

@@ -61,6 +61,7 @@ type Facts struct {
 	Read         int           // during startup, the percentage of its data that it has loaded
 	Reached      int           // reachable nodes of its cluster, including itself
 	Members      int           // cluster size if Reached is not a quorum; otherwise 0
+	Founders     int           // the listed nodes, while a new cluster waits for them
 	Damaged      bool          // during startup, it has damaged or missing pack files
 	Halted       bool          // a replica cannot apply its log without cold entries that no reachable node has
 	Stops        bool
@@ -121,6 +122,8 @@ func (f *Facts) status() (state WriteState, why, do string) {
 				"Otherwise restore a backup, or stop all nodes and run millrace recover with all their data directories, which deletes those entries"
 	case f.Starts && f.Members > 0 && f.Damaged:
 		return WritesStart, "the node is waiting for other nodes' copies of damaged cold entries", "Start any node that is down, and check again in a minute"
+	case f.Starts && f.Founders > 0:
+		return WritesStart, fmt.Sprintf("the new cluster is waiting for its %d nodes to join", f.Founders), "Check that all nodes in join are running"
 	case f.Starts && f.Members > 0:
 		return WritesStart, fmt.Sprintf("the node can reach only %d of the %d nodes in its cluster", f.Reached, f.Members), "Start the other nodes"
 	case f.Starts:

@@ -24,6 +24,7 @@ func TestWritesOf(t *testing.T) {
 			"Otherwise restore a backup, or stop all nodes and run millrace recover with all their data directories, which deletes those entries."},
 		{func(f *overview.Facts) { f.Damaged = true }, "starting", "the node is waiting for other nodes' copies of damaged cold entries. " +
 			"Start any node that is down, and check again in a minute."},
+		{func(f *overview.Facts) { f.Starts, f.Reached, f.Members, f.Founders = true, 1, 9, 9 }, "starting", "the new cluster is waiting for its 9 nodes to join. Check that all nodes in join are running."},
 		{func(f *overview.Facts) { f.Starts, f.Reached, f.Members = true, 1, 3 }, "starting", "the node can reach only 1 of the 3 nodes in its cluster. Start the other nodes."},
 		{func(f *overview.Facts) { f.Starts, f.Read, f.Members = true, 40, 0 }, "starting", "the node is starting and has loaded 40% of its data. Wait for it to finish."},
 		{func(f *overview.Facts) { f.ReplacedBy = "5e" }, "replaced", "cluster 5e was promoted to primary. Point clients to that cluster. Keep this cluster's data directories: " +
