@@ -36,18 +36,34 @@ func recordUnanswered(c *Call, g *groups.Group, p groups.Pending) {
 }
 
 // releaseDeletedConsumer releases the jobs of a consumer, and calls recordUnanswered for those whose attempts count.
-func releaseDeletedConsumer(c *Call, g *groups.Group, consumer groups.ConsumerID) (released int) {
+func releaseDeletedConsumer(c *Call, s *keyspace.StreamValue, g *groups.Group, consumer groups.ConsumerID) (released int) {
 	released = g.PendingOf(consumer)
 	follows := g.Rules().Followers(consumer)
 	if first, exclusive := g.Rules().FirstInFlight(consumer); exclusive && c.Level >= feature.EndedAttempts {
 		g.Rules().AbandonRead(first) // this leaves the jobs that were delivered before ORDERBY was set
 		follows = func(streams.ID) bool { return false }
 	}
-	g.AscendOwner(consumer, streams.MinID, func(p groups.Pending) bool {
-		if !follows(p.ID) {
+	each := func(fn func(groups.Pending)) {
+		g.AscendOwner(consumer, streams.MinID, func(p groups.Pending) bool {
+			if !follows(p.ID) && !g.Aborted(p.ID) {
+				fn(p)
+			}
+			return true
+		})
+	}
+	// The records of the first jobs may not fit beside those of the last. They are then not built at all.
+	surplus := 0
+	if kept := groups.MaxErrorsKept(g, s.Shards()); released > kept && c.Level >= feature.JobRecords {
+		surplus = -kept
+		each(func(groups.Pending) { surplus++ })
+	}
+	each(func(p groups.Pending) {
+		if surplus > 0 {
+			groups.DropDetail(g, p.ID)
+			surplus--
+		} else {
 			recordUnanswered(c, g, p)
 		}
-		return true
 	})
 	g.ReleaseConsumer(consumer)
 	return released

@@ -26,7 +26,7 @@ func runXGroupDelConsumer(c *Call) error {
 	if id, ok := g.Consumer(c.Args[4]); ok && c.Applying {
 		released := 0
 		if g.Policy().Queue() {
-			released = releaseDeletedConsumer(c, g, id)
+			released = releaseDeletedConsumer(c, s, g, id)
 		}
 		dropped = released + g.DeleteConsumer(id)
 		if isAssigned(s, g) {

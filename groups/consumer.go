@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // ConsumerID identifies a consumer within its group. It is stable for the lifetime of the consumer, including in clones and snapshots.
@@ -162,14 +163,16 @@ func (g *Group) ReleaseConsumer(id ConsumerID) (released int) {
 	if first, ok := g.rules.FirstInFlight(id); ok {
 		g.rules.AbandonRead(first)
 	}
-	for g.PendingOf(id) > 0 {
-		first, _ := g.pel.byOwner.seek(&key{uint64(id)})
-		p, _ := g.Get(first.id(ownerMs))
+	g.pel.emptyOwner(id, func(entry streams.ID) {
+		p, _ := g.Get(entry)
+		if p.Owner != id { // it was released with an earlier entry of its sub-queue
+			return
+		}
 		g.Put(p.Released(p.Count))
 		if g.subs != nil && id == g.rules.Owner() {
 			g.subs.promote(p.ID) // the next owner begins with these entries
 		}
-	}
+	})
 	return released
 }
 
@@ -229,6 +232,14 @@ func (g *Group) PendingOf(id ConsumerID) int {
 // EachConsumer calls fn for each consumer, in byte order of the names, until fn returns false.
 func (g *Group) EachConsumer(fn func(ConsumerID) bool) {
 	trees.Of(g.consumers.byName).Scan(func(c consumerByName) bool { return fn(c.id) })
+}
+
+// EachConsumerFrom is like Group.EachConsumer, but skips the first consumers.
+func EachConsumerFrom(g *Group, skipped int, fn func(ConsumerID) bool) {
+	byName := trees.Of(g.consumers.byName)
+	if first, ok := byName.GetAt(skipped); ok {
+		byName.Ascend(first, func(c consumerByName) bool { return fn(c.id) })
+	}
 }
 
 func (g *Group) consumerIDs() (all []ConsumerID) {

@@ -168,6 +168,15 @@ func (p *pel) remove(id streams.ID) (old row, ok bool) {
 
 // dropOwner removes all pending entries of a consumer and returns their number.
 func (p *pel) dropOwner(owner ConsumerID) (dropped int) {
+	p.emptyOwner(owner, func(id streams.ID) {
+		p.remove(id)
+		dropped++
+	})
+	return dropped
+}
+
+// emptyOwner calls take for the entries of a consumer, in ID order. take must remove each from the consumer.
+func (p *pel) emptyOwner(owner ConsumerID, take func(streams.ID)) {
 	var batch []streams.ID
 	for {
 		batch = batch[:0]
@@ -175,16 +184,15 @@ func (p *pel) dropOwner(owner ConsumerID) (dropped int) {
 			if ConsumerID(r[ownerID]) != owner {
 				return false
 			}
-			batch = append(batch, streams.ID{Ms: r[ownerMs], Seq: r[ownerSeq]})
+			batch = append(batch, r.id(ownerMs))
 			return len(batch) < maxRows
 		})
 		if len(batch) == 0 {
-			return dropped
+			return
 		}
 		for _, id := range batch {
-			p.remove(id)
+			take(id)
 		}
-		dropped += len(batch)
 	}
 }
 

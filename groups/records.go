@@ -265,6 +265,23 @@ func (g *Group) LimitRecords(shards int) {
 	r.added = 0
 }
 
+// MaxErrorsKept returns a number of new errors that exceeds what LimitRecords can keep. If a command records
+// that many, LimitRecords drops all records of pending jobs with lower IDs.
+func MaxErrorsKept(g *Group, shards int) int {
+	limit := g.recordsLimit(shards)
+	if g.records != nil {
+		limit = max(limit, g.records.size())
+	}
+	return int(limit/detailBytes) + 1
+}
+
+// DropDetail removes the error and the progress of a pending job.
+func DropDetail(g *Group, id streams.ID) {
+	if g.records != nil {
+		g.records.ofPending.delete(id)
+	}
+}
+
 // NextRecordExpiry returns when ExpireRecords will have work, in Unix ms, or 0 for never.
 func (g *Group) NextRecordExpiry(shards int) int64 {
 	switch r := g.records; {
