@@ -28,20 +28,24 @@ var (
 
 func sum(seed uint32, b []byte) uint32 { return crc32.Update(seed, castagnoli, b) }
 
+// sumNumber is sum for a little-endian number of some bytes. A slice would escape to the heap, and the garbage
+// of a million sections would start a collection.
+func sumNumber(seed uint32, n uint64, bytes int) uint32 {
+	crc := ^seed
+	for range bytes {
+		crc = castagnoli[byte(crc)^byte(n)] ^ crc>>8
+		n >>= 8
+	}
+	return ^crc
+}
+
 // positionSum returns the checksum seed for a section header or trailer at offset off. tag is the checksum of the file's header.
 func positionSum(tag uint32, off int64) uint32 {
-	var b [12]byte
-	le.PutUint32(b[:], tag)
-	le.PutUint64(b[4:], uint64(off))
-	return sum(0, b[:])
+	return sumNumber(sumNumber(0, uint64(tag), sumLen), uint64(off), 8)
 }
 
 // bodySum returns the checksum seed for the body after a section header with checksum h.
-func bodySum(h uint32) uint32 {
-	var b [sumLen]byte
-	le.PutUint32(b[:], h)
-	return sum(0, b[:])
-}
+func bodySum(h uint32) uint32 { return sumNumber(0, uint64(h), sumLen) }
 
 // appendHeader appends the file header. It also returns the header's checksum (the tag), which seeds the whole-file checksum.
 func appendHeader(b []byte, group uint32, m Meta) ([]byte, uint32) {
