@@ -2,7 +2,6 @@ package commands
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -14,12 +13,7 @@ import (
 const (
 	// minIndexBudget is the budget of a stream that shares its log entry with many others.
 	minIndexBudget = 32
-	// indexPause is the time between two steps while clients write, in ms. Each step delays them.
-	indexPause = 3
-	// idleMark precedes the database of a keyed stream in "tend" if no client has written for idleAfter ms.
-	// It makes the step idleFactor times as long, so that a backlog needs fewer log entries.
-	idleMark   = "+"
-	idleAfter  = 1000
+	// idleFactor multiplies the budget for LongSteps, so that a backlog needs fewer log entries.
 	idleFactor = 4
 	// groupsPerUnit is how many groups can be asked about an entry at the cost of one more entry.
 	groupsPerUnit = 8
@@ -29,18 +23,10 @@ const (
 
 var errIndexing = errors.New("TRYAGAIN the stream is still being indexed for COMPACTBY: XQ.INFO shows the progress")
 
-// indexMark returns the mark for a stream in "tend", if any. s may be nil.
-func (m *Machine) indexMark(s *keyspace.StreamValue, now int64) string {
-	if s == nil || s.Index() == nil || now-m.writtenAt < idleAfter {
-		return ""
-	}
-	return idleMark
-}
-
-// indexBudget returns the budget for the index of one among several streams, given its database as in "tend".
-func indexBudget(db string, among int) int {
+// indexBudget returns the budget for the index of one among several streams.
+func indexBudget(length StepLength, among int) int {
 	units := keyed.StepBudget
-	if strings.HasPrefix(db, idleMark) {
+	if length == LongSteps {
 		units *= idleFactor
 	}
 	return max(units/among, minIndexBudget)
@@ -76,7 +62,7 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 	if x == nil {
 		return 0
 	}
-	step := indexStep(s, s.Stream, c.Now, t.indexBudget)
+	step := indexStep(s, s.Stream, c.Now, indexBudget(t.length, t.streams))
 	switch {
 	case x.Unique:
 		next = freeClosedJobs(c, s, step)
@@ -94,8 +80,8 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 	if x.Sweep(sweptPerStep) {
 		next = c.Now
 	}
-	if next == c.Now && t.busy {
-		return c.Now + indexPause
+	if next == c.Now {
+		return t.afterPause(c)
 	}
 	return next
 }

@@ -392,10 +392,10 @@ func coldFeed(t *testing.T) *queueMachine {
 	return m
 }
 
-// stepsForColdFeed counts the log entries that index and compact a coldFeed, some ms after the last write.
-func stepsForColdFeed(t *testing.T, after int64) (steps int) {
+// stepsForColdFeed counts the log entries that index and compact a coldFeed.
+func stepsForColdFeed(t *testing.T, length commands.StepLength) (steps int) {
 	m := coldFeed(t)
-	m.now += after
+	m.machine.Pace(length, 0)
 	steps = m.maintainWithPreloads(t)
 	m.expect(t, "XLEN jobs => 100")
 	return steps
@@ -430,13 +430,13 @@ func TestRestartKeepsTheDigestOfAKeyedStream(t *testing.T) {
 }
 
 func TestIndexAndCompactionNeverWaitForTheDisk(t *testing.T) {
-	if steps := stepsForColdFeed(t, 0); steps < 15 {
+	if steps := stepsForColdFeed(t, commands.ShortSteps); steps < 15 {
 		t.Errorf("3 MB were indexed and compacted in only %d log entries", steps)
 	}
 }
 
 func TestIdlePartitionCompactsInFewerLogEntries(t *testing.T) {
-	busy, idle := stepsForColdFeed(t, 0), stepsForColdFeed(t, 1000)
+	busy, idle := stepsForColdFeed(t, commands.ShortSteps), stepsForColdFeed(t, commands.LongSteps)
 	if idle > busy/3 {
 		t.Errorf("%d log entries without clients, and %d with them; want at most a third", idle, busy)
 	}

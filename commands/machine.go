@@ -49,10 +49,12 @@ type Machine struct {
 	knownLosses  func() *Losses             // see OnPreload
 	memory       func() (used, limit int64) // see WatchMemory; may be nil
 	scriptRead   bool                       // see ScriptReadPack
-	busy         bool                       // a client's command has run since the last maintenance of streams
-	writtenAt    int64                      // when a client's command last ran
-	initialSlots hashslot.Range             // see SetInitialSlots
-	slots        hashslot.Range             // the slots that the state currently owns
+	unfinished   unfinished
+	stepLength   StepLength   // see Pace
+	backlogPause atomic.Int64 // see Pace; it affects only when maintenance is due
+	leftBacklog  bool
+	initialSlots hashslot.Range // see SetInitialSlots
+	slots        hashslot.Range // the slots that the state currently owns
 	batches      BatchStore
 	seen         seenTimes
 	counts       counters
@@ -72,7 +74,7 @@ type Machine struct {
 
 // NewMachine returns a machine on an empty state.
 func NewMachine(table *Table, databases int, logger *slog.Logger) *Machine {
-	m := &Machine{table: table, databases: databases, logger: logger, level: feature.First, initialSlots: hashslot.All}
+	m := &Machine{table: table, databases: databases, logger: logger, level: feature.First, initialSlots: hashslot.All, unfinished: unfinished{}}
 	m.scripts.table, m.scripts.logger = table, logger
 	m.readers.New = func() any { return &Call{} }
 	m.jobs.Changed = m.jobsChanged
@@ -154,7 +156,6 @@ func (m *Machine) Level() uint32 { return m.level }
 // Apply returns its Wait instead of a reply.
 func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	m.state.Begin(m.index, ordinal)
-	m.busy, m.writtenAt = true, m.time
 	m.state.Grow(r.DBIndex + 1) // the entry may have been written when more databases were configured
 	c := m.applying(&r, out)
 	m.effects.Emitted = nil // a command that panicked may have left effects behind
@@ -173,7 +174,7 @@ func (m *Machine) applying(r *Request, out []byte) *Call {
 	c := &m.call
 	m.prepare(c, r, m.time, out)
 	c.rules020 = m.rules020
-	c.Applying, c.effects = true, &m.effects
+	c.Applying, c.effects, c.unfinished = true, &m.effects, m.unfinished
 	c.packs.mayWait, c.packs.tolerant = true, true
 	c.packs.lost, c.packs.scriptRead = m.lost, &m.scriptRead
 	return c

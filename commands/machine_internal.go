@@ -24,7 +24,7 @@ type internal struct {
 // internals returns all internal commands.
 func internals() []internal {
 	return []internal{
-		{name: InternalExpire, run: infallible(func(m *Machine, _ [][]byte) { m.state.ExpireDue(m.time, maxExpired, m.expired) })},
+		{name: InternalExpire, run: infallible(applyExpire)},
 		{name: internalCron, run: applyCron, level: feature.Cron},
 		{name: "forget", run: infallible(func(m *Machine, args [][]byte) { applyForget(m.state, args, m.time) })},
 		{name: internalExport, run: applyExport, level: feature.SlotMigration},
@@ -84,7 +84,7 @@ func (t *Table) ResolveInternal(args [][]byte) error {
 func (m *Machine) ApplyInternal(r Request, ordinal uint32) error {
 	m.state.Begin(m.index, ordinal)
 	m.effects.Emitted = nil
-	m.silent = r.DiscardReply
+	m.silent, m.leftBacklog = r.DiscardReply, false
 	err := m.table.internal(r.Args[0]).run(m, r.Args[1:])
 	m.state.End(m.time + retainEvery)
 	r.returnEffects(m.effects.Emitted)

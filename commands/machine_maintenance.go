@@ -3,7 +3,6 @@ package commands
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -25,9 +24,14 @@ const InternalExpire = "expire"
 // Maintenance returns the internal maintenance command that is due, or nil.
 func (m *Machine) Maintenance(now int64) [][]byte { return m.allowed(m.due(now)) }
 
+// IsMaintenance reports whether an internal command expires keys or maintains streams.
+func IsMaintenance(args [][]byte) bool {
+	return slices.Contains([]string{InternalExpire, internalCron, "tend", "forget"}, string(args[0]))
+}
+
 func (m *Machine) due(now int64) [][]byte {
 	if deadline, ok := m.nextDeadline(); ok && deadline <= now {
-		return [][]byte{[]byte(InternalExpire)}
+		return m.expireCommand()
 	}
 	at, ok := m.state.NextMaintenance()
 	if ok && at <= now || m.upgradesGroups() {
@@ -39,6 +43,21 @@ func (m *Machine) due(now int64) [][]byte {
 	return m.FlushSeen(now)
 }
 
+func (m *Machine) expireCommand() [][]byte {
+	if m.stepLength == ShortSteps {
+		return [][]byte{[]byte(InternalExpire), []byte(shortMark)}
+	}
+	return [][]byte{[]byte(InternalExpire)}
+}
+
+func applyExpire(m *Machine, args [][]byte) {
+	length := NormalSteps
+	if len(args) > 0 && string(args[0]) == shortMark {
+		length = ShortSteps
+	}
+	m.state.ExpireDue(m.time, length.limit(maxExpired), m.expired)
+}
+
 // streamsDue returns the command that maintains the streams that are overdue.
 func (m *Machine) streamsDue(now int64) [][]byte {
 	var streams [][]byte
@@ -47,8 +66,7 @@ func (m *Machine) streamsDue(now int64) [][]byte {
 	add := func(db int, name string) {
 		if key := (blocking.Key{DB: db, Name: name}); !added[key] {
 			added[key] = true
-			k, _ := m.state.DB(db).Get([]byte(name), now)
-			streams = append(streams, []byte(m.indexMark(streamOf(k), now)+strconv.Itoa(db)), []byte(name))
+			streams = append(streams, m.nextStep(db, name).encode(), []byte(name))
 		}
 	}
 	crons := cronResolver{now: now}
@@ -77,6 +95,13 @@ func (m *Machine) streamsDue(now int64) [][]byte {
 		return append([][]byte{[]byte("forget")}, streams...)
 	}
 	return append([][]byte{[]byte("tend")}, streams...)
+}
+
+func (m *Machine) nextStep(db int, name string) streamStep {
+	if m.level < feature.KeyedStreams {
+		return streamStep{db: db}
+	}
+	return streamStep{db: db, length: m.stepLength, resume: m.unfinished.of(db, name).resumption}
 }
 
 // FlushSeen returns the internal command that replicates the buffered times at which consumers were last seen, or nil if it is not due
@@ -152,27 +177,49 @@ type streamMaintenance struct {
 	crons      cronTimes
 	unresolved *scheduled.Entry // an entry of the current stream whose rule the leader could not evaluate
 
-	streams     int  // how many streams share the budget for delivery rules
-	indexBudget int  // for the current stream
-	busy        bool // clients have written since the previous maintenance; only for scheduling
-	unreadable  bool // the current stream has unreadableMark
+	streams    int            // how many streams share the budgets for delivery rules and indexes
+	streamStep                // of the current stream
+	left       unfinishedPass // what remains of it
+	pause      int64          // see Machine.Pace
+	backlog    bool           // afterPause was called
+}
+
+// afterPause returns when to continue work that can wait.
+func (t *streamMaintenance) afterPause(c *Call) int64 {
+	t.backlog = true
+	return c.Now + t.pause
+}
+
+// newStreamMaintenance returns the budgets for the arguments of "tend". All its streams have the same length.
+func newStreamMaintenance(args [][]byte, crons cronTimes) *streamMaintenance {
+	var first streamStep
+	if len(args) > 0 {
+		first, _ = parseStreamStep(args[0])
+	}
+	limit := first.length.limit
+	return &streamMaintenance{
+		forget: limit(maxForgotten), records: limit(limit(maxExpiredRecords)), entries: limit(maxScheduled), bytes: int64(limit(maxScheduledBytes)),
+		streams: len(args) / 2, crons: crons,
+	}
 }
 
 // maintainStreams applies the internal command "tend". For each stream it removes expired deduplication IDs (XADD IDMP), adds
 // the scheduled entries that are due, applies delivery rules, compacts, and trims old entries. Work that exceeds the limits for one log
 // entry is due again immediately.
 func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
-	t := &streamMaintenance{forget: maxForgotten, records: maxExpiredRecords, entries: maxScheduled, bytes: maxScheduledBytes, streams: len(args) / 2, crons: crons}
-	t.busy, m.busy = m.busy, false
+	t := newStreamMaintenance(args, crons)
+	t.pause = m.backlogPause.Load()
+	defer func() { m.leftBacklog = t.backlog }()
 	for ; len(args) >= 2; args = args[2:] {
-		db, marked := strings.CutPrefix(string(args[0]), unreadableMark)
-		t.unreadable, t.indexBudget = marked, indexBudget(db, t.streams)
-		i, err := strconv.Atoi(db) // which accepts idleMark as a sign
-		if err != nil || m.state.DB(i) == nil {
+		var ok bool
+		t.streamStep, ok = parseStreamStep(args[0])
+		if !ok || m.state.DB(t.db) == nil {
 			continue
 		}
-		c := m.applying(&Request{DBIndex: i}, nil)
+		c := m.applying(&Request{DBIndex: t.db}, nil)
+		t.left = unfinishedPass{soonest: m.unfinished.of(t.db, string(args[1])).soonest}
 		maintainStream(c, args[1], t)
+		m.unfinished.set(t.db, args[1], t.left)
 		m.counts.add(c)
 		if c.deadLetterFailure != nil && !m.silent {
 			m.warnDeadLetterFailure(c.deadLetterFailure)
@@ -203,7 +250,7 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	s.ClearMaintenanceRequest()
 	s.RequestMaintenance(maintainRules(c, name, s, t))
 	s.RequestMaintenance(maintainIndex(c, name, s, t))
-	retainEntries(c, name, s)
+	maintainRetention(c, name, s, t)
 	pruneNames(c, s, allowed-t.entries, t)
 	expireRecords(c, s, t)
 	s.RequestMaintenance(idle)

@@ -1,8 +1,6 @@
 package commands
 
 import (
-	"strconv"
-
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -41,11 +39,11 @@ func (m *Machine) firstMissing(db int, now int64, prefetch func(*Prefetcher)) (l
 // unreadable entries would stop the node.
 func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 	for i := 0; i+1 < len(args); i += 2 {
-		db, err := strconv.Atoi(string(args[i]))
-		if err != nil {
+		step, ok := parseStreamStep(args[i])
+		if !ok || step.unreadable {
 			continue
 		}
-		load := m.firstMissing(db, now, func(pr *Prefetcher) { prefetchMaintenance(pr, string(args[i]), args[i+1], len(args)/2) })
+		load := m.firstMissing(step.db, now, func(pr *Prefetcher) { m.prefetchMaintenance(pr, step.length, args[i+1], len(args)/2) })
 		if load != nil {
 			return func() error {
 				if load() != nil {
@@ -59,10 +57,10 @@ func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 }
 
 // prefetchMaintenance prefetches what "tend" reads of one of so many streams.
-func prefetchMaintenance(pr *Prefetcher, db string, name []byte, streams int) {
+func (m *Machine) prefetchMaintenance(pr *Prefetcher, length StepLength, name []byte, streams int) {
 	s := pr.stream(name)
-	prefetchRules(pr, s, streams)
-	prefetchIndex(pr, s, indexBudget(db, streams))
+	prefetchRules(pr, s, rulesBudget(m.level, length, streams))
+	prefetchIndex(pr, s, indexBudget(length, streams))
 	if s != nil && s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
 		for _, t := range retentionTrims(s.Retention(), pr.now) {
 			pr.watched(s).LoadForTrim(t)
@@ -71,11 +69,11 @@ func prefetchMaintenance(pr *Prefetcher, db string, name []byte, streams int) {
 }
 
 // prefetchRules prefetches what maintainRules reads. s may be nil.
-func prefetchRules(pr *Prefetcher, s *keyspace.StreamValue, streams int) {
+func prefetchRules(pr *Prefetcher, s *keyspace.StreamValue, budget int) {
 	if s == nil || !s.HasRules() {
 		return
 	}
 	for _, group := range s.RuleIndex().All {
-		prefetchStep(pr, s, s.Group([]byte(group)), maintenanceBudget(s, streams), 0)
+		prefetchStep(pr, s, s.Group([]byte(group)), groupBudget(s, budget), 0)
 	}
 }

@@ -237,8 +237,8 @@ func runUnlessLost(c *Call) error {
 }
 
 // rulesMeetLoss reports whether the maintenance of one of so many streams needs lost entries.
-func rulesMeetLoss(c *Call, s *keyspace.StreamValue, streams int) bool {
-	return c.packs.lost.declared() && s.HasPacks() && checkLosses(c, func(pr *Prefetcher) { prefetchRules(pr, s, streams) }) != nil
+func rulesMeetLoss(c *Call, s *keyspace.StreamValue, budget int) bool {
+	return c.packs.lost.declared() && s.HasPacks() && checkLosses(c, func(pr *Prefetcher) { prefetchRules(pr, s, budget) }) != nil
 }
 
 // retentionMeetsLoss reports whether a trim of the stream's retention policy needs lost IDs.

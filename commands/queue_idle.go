@@ -1,9 +1,15 @@
 package commands
 
 import (
+	"math"
+
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
+
+// maxCheckedConsumers is how many consumers of a group one step checks. A larger group takes several.
+const maxCheckedConsumers = 512
 
 // dropIdle deletes the consumers and groups of a stream that have been idle for longer than CONSUMERIDLE or GROUPIDLE. It returns the
 // time of the next check, or 0 for never. A consumer is kept as long as it owns pending entries; see keyspace.State.End.
@@ -16,7 +22,7 @@ func dropIdle(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenanc
 		return true
 	})
 	for _, group := range names {
-		at := dropIdleOf(c, name, s, []byte(group))
+		at := dropIdleOf(c, name, s, []byte(group), t)
 		if s.Group([]byte(group)) == nil {
 			t.gone = append(t.gone, group)
 		}
@@ -27,10 +33,17 @@ func dropIdle(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenanc
 	if next == 0 {
 		return 0
 	}
+	if t.resume.checks {
+		next = min(next, t.left.soonest)
+	}
+	t.left.soonest = next
+	if t.left.checks {
+		return t.afterPause(c)
+	}
 	return max(next, c.Now+retainEvery) // one check handles everything that becomes due within this interval
 }
 
-func dropIdleOf(c *Call, name []byte, s *keyspace.StreamValue, group []byte) (next int64) {
+func dropIdleOf(c *Call, name []byte, s *keyspace.StreamValue, group []byte, t *streamMaintenance) (next int64) {
 	g := s.GroupForWrite(group)
 	policy := g.Policy()
 	if policy.GroupIdle > 0 {
@@ -49,15 +62,23 @@ func dropIdleOf(c *Call, name []byte, s *keyspace.StreamValue, group []byte) (ne
 	soonest := policy.ConsumerGoes(c.Now)
 	seen := seenInSpan(c, s, group)
 	var idle []groups.ConsumerID
-	g.EachConsumer(func(id groups.ConsumerID) bool {
+	from, left := 0, math.MaxInt
+	if c.Level >= feature.BoundedSteps && g.Consumers() > maxCheckedConsumers {
+		from, left = t.resume.consumer, maxCheckedConsumers
+	}
+	groups.EachConsumerFrom(g, from, func(id groups.ConsumerID) bool {
 		switch at := policy.ConsumerGoes(max(g.SeenTime(id), seen(g.Name(id)), c.LeaderSince)); {
 		case at > c.Now:
 			soonest = min(soonest, at)
 		case g.PendingOf(id) == 0:
 			idle = append(idle, id)
 		}
-		return true
+		left--
+		return left > 0
 	})
+	if left == 0 && from+maxCheckedConsumers < g.Consumers() {
+		t.left.checksFrom(from + maxCheckedConsumers - len(idle))
+	}
 	for _, id := range idle {
 		g.DeleteConsumer(id)
 		c.Notify(EventStream, "xgroup-delconsumer", name)

@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
@@ -24,6 +25,10 @@ const (
 	// maxRetainTrim roughly limits how many entries one pass trims from a stream that may lose only acknowledged entries (ACKED),
 	// because each entry must be checked.
 	maxRetainTrim = 10_000
+	// From feature.BoundedSteps, a pass also checks only about maxRetainChecked entries, and removes only
+	// maxRetainPending trimmed entries from the groups. The next step continues it.
+	maxRetainChecked = 8192
+	maxRetainPending = 2048
 	// retainEvery is the interval at which a stream with MAXAGE is trimmed, in ms. retainSeldom is used instead while unacknowledged
 	// entries block the trim.
 	retainEvery  = 1000
@@ -111,39 +116,62 @@ func retentionTrims(r *keyspace.Retention, now int64) (trims []streams.Trim) {
 	return trims
 }
 
-// retainEntries enforces a stream's retention policy, and schedules the next pass.
+// retainEntries enforces a stream's retention policy for a command, which leaves a long pass to maintenance.
 func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
-	r := s.Retention()
-	if r == nil {
-		return
+	pass := retentionPass{c: c, s: s}
+	pass.run(name)
+	if pass.left.retains {
+		left := c.unfinished.of(c.DBIndex, string(name))
+		left.retains = true
+		c.unfinished.set(c.DBIndex, name, left)
+		s.RequestMaintenance(c.Now)
 	}
-	removed := uint64(0)
+}
+
+// maintainRetention runs a step of the retention policy.
+func maintainRetention(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenance) {
+	pass := retentionPass{c: c, s: s, length: t.length, resume: t.resume}
+	removed := pass.run(name)
+	t.left.retains, t.left.from = pass.left.retains, pass.left.from
+	switch {
+	case pass.left.retains && removed == 0 && s.Retention().Acked:
+		s.RequestMaintenance(t.afterPause(c))
+	case pass.left.retains:
+		s.RequestMaintenance(c.Now)
+	case !t.resume.from.IsZero() && s.Retention() != nil: // entries that the pass had kept may be acknowledged by now
+		s.RequestMaintenance(c.Now + retainSeldom)
+	}
+}
+
+// retentionPass is one step of a stream's retention policy.
+type retentionPass struct {
+	c            *Call
+	s            *keyspace.StreamValue
+	length       StepLength
+	resume, left resumption
+}
+
+// run trims the stream, and schedules the next pass.
+func (p *retentionPass) run(name []byte) (removed uint64) {
+	c, s, r := p.c, p.s, p.s.Retention()
+	if r == nil {
+		return 0
+	}
 	for _, t := range retentionTrims(r, c.Now) {
 		if r.Acked {
 			t.Approx, t.Limit = true, maxRetainTrim
 		}
-		if retentionMeetsLoss(c, s, t) {
-			continue // a later trim that ends beyond the loss drops it without reading it
+		switch {
+		case retentionMeetsLoss(c, s, t): // a later trim that ends beyond the loss drops it without reading it
+		case !r.Acked:
+			removed += p.trimHead(t)
+		case s.NumGroups() > 0: // without groups, no entry has been acknowledged
+			removed += p.trimAcked(t)
 		}
-		if !r.Acked {
-			n := trimHead(c, s, t)
-			if n > 0 {
-				refs := newStreamRefs(s)
-				refs.keepsRunning = c.Level >= feature.TrimKeepsRunning && r.Keys.Compacts // or a later change of their key could overtake them
-				refs.dropBelow((&trimOptions{}).trimmedBelow(s))
-			}
-			removed += n
-			continue
-		}
-		if s.NumGroups() == 0 {
-			break // without groups, no entry has been acknowledged
-		}
-		if retainsInOrder(c, s) {
-			t.Limit = -1 // the default, as for the other streams
-			removed += trimEntries(c, s, t, lastUnneeded(s), func(streams.ID) bool { return true })
-			continue
-		}
-		removed += trimStream(c, s, &trimOptions{Trim: t, refs: onlyAcked})
+	}
+	if !r.Acked && p.resume.retains && removed == 0 {
+		p.dropTrimmed()
+		refsDropped(c, name, s)
 	}
 	if removed > 0 {
 		noteTrimmed(c, name)
@@ -161,6 +189,52 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 		at = max(at, c.Now+retainEvery)
 	}
 	s.RequestMaintenance(at)
+	return removed
+}
+
+// limit returns a bound of the step, which earlier levels lack.
+func (p *retentionPass) limit(normal int) int {
+	if p.c.Level < feature.BoundedSteps {
+		return math.MaxInt
+	}
+	return p.length.limit(normal)
+}
+
+func (p *retentionPass) trimHead(t streams.Trim) (removed uint64) {
+	removed = trimHead(p.c, p.s, t)
+	if removed > 0 {
+		p.dropTrimmed()
+	}
+	return removed
+}
+
+// dropTrimmed removes the trimmed entries from the groups.
+func (p *retentionPass) dropTrimmed() {
+	refs := newStreamRefs(p.s)
+	refs.keepsRunning = p.c.Level >= feature.TrimKeepsRunning && p.s.Retention().Keys.Compacts // or a later change of their key could overtake them
+	if !refs.dropBelow((&trimOptions{}).trimmedBelow(p.s), p.limit(maxRetainPending)) {
+		p.left.retainsFrom(streams.MinID)
+	}
+}
+
+func (p *retentionPass) trimAcked(t streams.Trim) uint64 {
+	c, s := p.c, p.s
+	part := streams.TrimRange{UpTo: newStreamRefs(s).delivered, MaxVisited: uint64(p.limit(maxRetainChecked))}
+	walk := newPendingWalk(s)
+	switch {
+	case retainsInOrder(c, s):
+		t.Limit = -1 // the default, as for the other streams
+		part.UpTo = lastUnneeded(s)
+	case c.packs.lost.declared(): // retentionMeetsLoss has checked only a trim from the head
+		part.MaxVisited = math.MaxUint64
+	default:
+		part.From = p.resume.from
+	}
+	removed, rest := trimPart(c, s, t, part, func(id streams.ID) bool { return !walk.has(id) })
+	if !rest.IsZero() {
+		p.left.retainsFrom(rest)
+	}
+	return removed
 }
 
 // retainsInOrder reports whether ACKED retention may delete only the oldest entries. In a compacted stream,

@@ -16,8 +16,6 @@ const (
 	rulesAfterError = 10_000
 	// keepUpEvery is after how many new entries XADD itself sorts them into sub-queues.
 	keepUpEvery = 256
-	// unreadableMark precedes the database of a stream in "tend" if the leader could not load the cold entries for its rules.
-	unreadableMark = "!"
 )
 
 // nextRulesTick rounds a time up, so that one log entry serves many streams.
@@ -45,23 +43,34 @@ func groupRulesChanged(c *Call, key []byte, s *keyspace.StreamValue, g *groups.G
 	c.Signal(key)
 }
 
-// maintenanceBudget returns the budget for each group of one among several streams.
-func maintenanceBudget(s *keyspace.StreamValue, streams int) int {
-	return max(2*groups.StepBudget/streams/len(s.RuleIndex().All), minStepBudget)
+// rulesBudget returns the budget for the delivery rules of one among several streams.
+func rulesBudget(level uint32, length StepLength, among int) int {
+	if level < feature.BoundedSteps {
+		return 2 * groups.StepBudget / among
+	}
+	divisors := [...]int{LongSteps: 1, NormalSteps: 2, ShortSteps: 8}
+	return groups.StepBudget / divisors[length] / among
+}
+
+// groupBudget divides the budget of a stream among its groups.
+func groupBudget(s *keyspace.StreamValue, budget int) int {
+	return max(budget/len(s.RuleIndex().All), minStepBudget)
 }
 
 // maintainRules runs a step for each group that has delivery rules. It returns when to run again, or 0 for never.
 func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMaintenance) (next int64) {
+	budget := rulesBudget(c.Level, t.length, t.streams)
 	switch {
 	case upgradeGroups(c, key, s):
 		return c.Now // the leader loads cold entries for the next step
 	case !s.HasRules():
 		return 0
-	case t.unreadable, rulesMeetLoss(c, s, t.streams):
+	case t.unreadable, rulesMeetLoss(c, s, budget):
 		return c.Now + rulesAfterError
 	}
 	next = math.MaxInt64
-	budget, dropped := maintenanceBudget(s, t.streams), false
+	budget = groupBudget(s, budget)
+	dropped, expiring := false, false
 	exhausted := skipTogether(s, c.Now, budget)
 	for _, name := range s.RuleIndex().All {
 		if exhausted[name] != nil {
@@ -78,7 +87,9 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 		if step.KeepExpired && g.AwaitsDeadLetters() && s.Shard() != nil {
 			next = min(next, c.Now+deadLetterTopicLater) // XQ.SET creates the dead-letter topic last
 		}
+		expired := g.Tally().Expired
 		next = min(next, step.Maintain(g.Rules()))
+		expiring = expiring || g.Tally().Expired > expired
 		if g.Rules().AwaitsMemory(s.Stream, step.MaxBacklog) {
 			next = min(next, c.Now+scarceRetry)
 		}
@@ -94,8 +105,10 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 	switch {
 	case next == math.MaxInt64:
 		return 0
-	case next <= c.Now:
+	case next <= c.Now && expiring:
 		return c.Now
+	case next <= c.Now:
+		return t.afterPause(c)
 	}
 	return nextRulesTick(next - 1)
 }

@@ -121,19 +121,24 @@ func (r *streamRefs) pendingBelow(id streams.ID) (found bool) {
 	return found
 }
 
-// dropBelow removes all entries below id from the pending entries of all groups.
-func (r *streamRefs) dropBelow(id streams.ID) {
+// dropBelow removes the entries below id from the pending entries of all groups, up to a limit. It
+// returns false if some are left.
+func (r *streamRefs) dropBelow(id streams.ID, limit int) (done bool) {
+	done = true
 	r.s.EachGroup(func(name string, g *groups.Group) bool {
 		lowest, some := r.nextDroppable(g, streams.MinID, id)
 		if !some {
 			return true
 		}
 		g = r.s.GroupForWrite([]byte(name))
-		for ; some; lowest, some = r.nextDroppable(g, lowest, id) {
+		for ; some && limit > 0; lowest, some = r.nextDroppable(g, lowest, id) {
 			g.Ack(lowest)
+			limit--
 		}
-		return true
+		done = !some
+		return done
 	})
+	return done
 }
 
 // dropParked ends the parked jobs in a range of deleted entries. Other jobs end when they are next due,

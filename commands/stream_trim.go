@@ -2,6 +2,7 @@ package commands
 
 import (
 	"cmp"
+	"math"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -25,7 +26,7 @@ func trimStream(c *Call, s *keyspace.StreamValue, o *trimOptions) uint64 {
 	refs := newStreamRefs(s)
 	if o.refs == dropRefs && c.Level >= feature.TrimDropsOldRefs {
 		removed := trimEntries(c, s, o.trim(), streams.MaxID, func(streams.ID) bool { return true })
-		refs.dropBelow(o.trimmedBelow(s))
+		refs.dropBelow(o.trimmedBelow(s), math.MaxInt)
 		return removed
 	}
 	if o.refs == dropRefs {
@@ -280,8 +281,14 @@ func lastToTrim(s *keyspace.StreamValue, t streams.Trim) streams.ID {
 
 // trimEntries is like Stream.TrimEntries, and calls recordTrimmed.
 func trimEntries(c *Call, s *keyspace.StreamValue, t streams.Trim, upTo streams.ID, removes func(streams.ID) bool) uint64 {
+	removed, _ := trimPart(c, s, t, streams.TrimRange{UpTo: upTo, MaxVisited: math.MaxUint64}, removes)
+	return removed
+}
+
+// trimPart is like streams.TrimPart, and calls recordTrimmed.
+func trimPart(c *Call, s *keyspace.StreamValue, t streams.Trim, p streams.TrimRange, removes func(streams.ID) bool) (removed uint64, rest streams.ID) {
 	var last streams.ID
-	removed := s.TrimEntries(t, c.Limits, upTo, func(id streams.ID) bool {
+	removed, rest = s.TrimPart(t, c.Limits, p, func(id streams.ID) bool {
 		if !removes(id) {
 			return false
 		}
@@ -291,5 +298,5 @@ func trimEntries(c *Call, s *keyspace.StreamValue, t streams.Trim, upTo streams.
 	if removed > 0 {
 		recordTrimmed(c, s, last)
 	}
-	return removed
+	return removed, rest
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 )
@@ -94,6 +95,8 @@ type Options struct {
 	// GiveUp is the request timeout: how long a request may have no outcome before its client gets an error. The default is
 	// defaultGiveUp.
 	GiveUp time.Duration
+	// Pacer paces long reads. It may be nil.
+	Pacer *pacer.Pacer
 	// CompareEvery is how often the replicas' states are compared. The default is once a day.
 	CompareEvery time.Duration
 	// Program names the program and its version. Only replicas that run the same one compare their states.

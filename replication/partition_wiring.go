@@ -44,7 +44,7 @@ func (p *Partition) connect() {
 	}
 
 	p.waits.init(hostOfWaits{p})
-	p.reader = reader{state: &p.state, waits: &p.waits, emit: p.emit, returned: p.Returned, flush: p.Flush, long: make(chan struct{}, maxLongReads)}
+	p.reader = reader{state: &p.state, waits: &p.waits, emit: p.emit, returned: p.Returned, flush: p.Flush, pacer: p.Pacer, long: make(chan struct{}, maxLongReads)}
 	p.readIndexer = readIndexer{
 		reader: &p.reader, leaderCheck: &p.leaderCheck, outbox: &p.outbox, queue: &p.queue, maintenance: &p.maintenance,
 		comparison: &p.comparison, ready: &p.ready, follows: &p.follows, poke: syncx.NewSignal(), last: rand.Uint64() / 2,

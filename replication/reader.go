@@ -4,12 +4,14 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // reader runs reads on this replica's state and answers them. Its callers hold the state's lock for reading,
 // except for long reads.
 type reader struct {
+	pacer    *pacer.Pacer
 	state    *state
 	waits    *waits
 	emit     func(to Replier, caused any) // Partition.emit
@@ -132,10 +134,7 @@ const maxLongReads = 8
 // each part of its reply while other clients are writing. Measured on two CPUs, with 2000 XADDs/s and a concurrent read of 275 MB:
 // without pauses, the median XADD took 2.2 ms and the read 1.2 s; with pauses, the median XADD takes 0.3 ms, as without any read, and
 // the read takes 6 s.
-const (
-	readPause = 200 * time.Microsecond // the OS rounds this up to about 1 ms
-	fewCPUs   = 2
-)
+const fewCPUs = 2
 
 // readLong runs a read of any length on a point-in-time view, in its own goroutine. If view is nil, it passes the read to
 // Options.Returned to be rerouted.
@@ -165,13 +164,15 @@ func (re *reader) sender(to Replier) func([]byte) bool {
 	if !ok {
 		return nil
 	}
-	applied := re.state.published.Load()
+	began := time.Now()
 	return func(part []byte) bool {
 		<-re.long
-		defer func() { re.long <- struct{}{} }()
-		if now := re.state.published.Load(); now != applied && runtime.GOMAXPROCS(0) <= fewCPUs {
-			applied = now
-			time.Sleep(readPause)
+		defer func() {
+			re.long <- struct{}{}
+			began = time.Now()
+		}()
+		if runtime.GOMAXPROCS(0) <= fewCPUs {
+			time.Sleep(re.pacer.Step(pacer.LongReads, time.Since(began)))
 		}
 		return s.FillPart(part)
 	}

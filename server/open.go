@@ -199,8 +199,7 @@ func (n *Node) openFront() (err error) {
 func (n *Node) openBackups() (err error) {
 	n.backups, err = online.New(online.Options{
 		Live: n.live, Disk: n.disk, Partitions: n.partitions, Cluster: n.observer, RPC: n.rpc, Place: n.backupLocation, Role: n.role, Archiver: n.archiver,
-		Origin: n.start.origin.Node, RunID: n.start.runID, Program: Version,
-		Scarce: func() bool { return n.collector.Health.Scarce() }, Logger: n.logger,
+		Origin: n.start.origin.Node, RunID: n.start.runID, Program: Version, Logger: n.logger,
 	})
 	return err
 }
@@ -245,5 +244,6 @@ func (n *Node) openCollector() error {
 		Addr:     func() string { return n.addrs.first() },
 		HTTPAddr: func() string { return n.http.addr() },
 	})
+	n.disk.Pacer.WatchScarcity(n.collector.Health.Scarce)
 	return nil
 }

@@ -7,17 +7,37 @@ import "math"
 // applies to whole chunks: a chunk that would exceed the limit is not trimmed. shouldRemove must not access the stream. The cost is
 // linear in the number of entries visited.
 func (s *Stream) TrimEntries(t Trim, lim Limits, upTo ID, shouldRemove func(ID) bool) (removed uint64) {
-	if t.Kind == TrimNone || upTo.Less(s.firstID) || !t.removes(s.firstID, s.length, s.EntryBytes()) {
-		return 0
+	removed, _ = TrimPart(s, t, lim, TrimRange{UpTo: upTo, MaxVisited: math.MaxUint64}, shouldRemove)
+	return removed
+}
+
+// TrimRange limits TrimPart to a range of IDs. It begins with the whole chunk of From, and ends with the chunk
+// in which it has visited MaxVisited entries.
+type TrimRange struct {
+	From, UpTo ID
+	MaxVisited uint64
+}
+
+// TrimPart is like Stream.TrimEntries for a part of the stream. If it has ended at MaxVisited, rest is
+// the From of the next part, and otherwise MinID.
+func TrimPart(s *Stream, t Trim, lim Limits, p TrimRange, shouldRemove func(ID) bool) (removed uint64, rest ID) {
+	if t.Kind == TrimNone || p.UpTo.Less(s.firstID) || !t.removes(s.firstID, s.length, s.EntryBytes()) {
+		return 0, MinID
 	}
 	limit := uint64(math.MaxUint64)
 	if t.Approx {
 		limit = t.limit(lim)
 	}
-	w := s.walkIDs()
+	w, visited := s.walkIDs(), uint64(0)
+	w.from = p.From
 	for c := w.first(); c != nil && uint64(c.live) <= limit-removed; {
+		if visited >= p.MaxVisited {
+			rest = c.first
+			break
+		}
+		visited += uint64(c.live)
 		next := w.next(c, nil) // advance first, because c may be dropped
-		n, more := s.trimChunk(c, t, upTo, shouldRemove)
+		n, more := s.trimChunk(c, t, p.UpTo, shouldRemove)
 		removed += n
 		if !more {
 			break
@@ -27,7 +47,7 @@ func (s *Stream) TrimEntries(t Trim, lim Limits, upTo ID, shouldRemove func(ID) 
 	if removed > 0 {
 		s.findFirst()
 	}
-	return removed
+	return removed, rest
 }
 
 // trimChunk trims chunk c and reports whether the trim continues with the next chunk.

@@ -33,6 +33,7 @@ func (s *site) fill(setup ...string) {
 	servertest.AddEntries(s.t, s.Client, "s", 201, 600)
 	s.run("DEBUG PACK ALL", "XGROUP CREATE s g 0")
 	s.run(setup...)
+	synctest.Wait() // or the log after the snapshots could have maintenance that reads the packs
 	s.run("SAVE", "SET k v", "SAVE")
 }
 

@@ -29,6 +29,15 @@ type Process struct {
 	System     string // operating system name and version, and machine architecture
 	WordBits   int    // 32 or 64
 	Goroutines int
+	// Scheduling is how long goroutines have waited for a core. Its Total is an estimate.
+	Scheduling Histogram
+	Background []BackgroundJob
+}
+
+// BackgroundJob is the total time for which a kind of background work has run, and has rested for clients.
+type BackgroundJob struct {
+	Name           string
+	Worked, Rested time.Duration
 }
 
 // CPU is the CPU time used by the process.

@@ -45,6 +45,9 @@ type Head struct {
 // SelfContained reports whether the backup is self-contained: it needs neither a key nor external packs.
 func (h *Head) SelfContained() bool { return h.Key == "" && h.PacksIn == "" }
 
+// blockBytes are compressed at once. Larger blocks would occupy a core for milliseconds.
+const blockBytes = 128 << 10
+
 // Writer writes a backup. After an error every call returns that error.
 type Writer struct {
 	w         *s2.Writer
@@ -75,7 +78,7 @@ func NewWriter(w io.Writer, h Head) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Writer{w: s2.NewWriter(encrypted, s2.WriterConcurrency(1)), encrypted: encrypted, digest: xxhash.New()}, nil
+	return &Writer{w: s2.NewWriter(encrypted, s2.WriterConcurrency(1), s2.WriterBlockSize(blockBytes)), encrypted: encrypted, digest: xxhash.New()}, nil
 }
 
 // Partition begins the next partition. Its sections follow.

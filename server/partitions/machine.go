@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -27,6 +28,9 @@ type stateMachine struct {
 	laps  *resp.Laps      // measures each command of an entry
 	entry resp.Laps       // measures each entry
 	users *commands.Users // the node's users; nil except in partition 0
+
+	writes      int          // the commands of clients in the current entry
+	backlogStep atomic.Int64 // the duration of the steps that have left a backlog since the last pause was set
 }
 
 var _ interface {
@@ -69,12 +73,13 @@ func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte)
 			s.usersChanged(r)
 		}
 		s.set.ownershipChanged(s.pt)
-		if took := s.laps.Lap(); r.To != nil && string(r.Args[0]) == commands.InternalExpire {
-			s.diagnostics.RecordExpiry(took)
+		if took := s.laps.Lap(); r.To != nil {
+			s.ranInternal(r.Args, took)
 		}
 		s.invalidate(r)
 		return out, nil
 	}
+	s.writes++
 	q := fsm.RequestOf(r)
 	if q.Command != nil && q.Command.Scripts {
 		began := time.Now()
@@ -140,6 +145,10 @@ func (s *stateMachine) ran(r *replication.Request, took time.Duration) {
 
 func (s *stateMachine) Ready() ([]blocking.Signal, bool) {
 	s.pt.applying.Store(0)
+	if s.writes > 0 {
+		s.set.o.Disk.Pacer.NoteWrites(s.writes)
+		s.writes = 0
+	}
 	s.pt.worked.Add(int64(s.entry.Lap()))
 	s.recordSize(s.Commands.State().Memory())
 	s.set.space.applied()
@@ -172,6 +181,7 @@ func (s *stateMachine) Maintenance(timeMs int64, leads bool) *replication.Reques
 	}
 	maintenance := s.Commands.FlushSeen
 	if leads {
+		s.pace()
 		maintenance = s.Commands.Maintenance
 	}
 	args := maintenance(timeMs)

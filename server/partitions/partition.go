@@ -116,6 +116,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Held:      pt.watcher.paused,
 		Solo:      s.Solo,
 		Rounds:    s.rounds,
+		Pacer:     s.o.Disk.Pacer,
 		Cuts:      s.cuts,
 		Wall:      func() time.Time { return s.Layout.wallOf(id) },
 		Suspended: s.o.Suspended,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/broken"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
@@ -91,6 +92,7 @@ func (s *Snapshotter) replaceLost(begin func() bool) (err error) {
 	if !s.files.unreplaced.Load() && !s.anyNeedsReplacement() {
 		return nil
 	}
+	defer s.disk.Pacer.Hurry(pacer.Snapshots)()
 	for range snapshot.Retained {
 		if err == nil {
 			err = s.replaceOnce(begin)

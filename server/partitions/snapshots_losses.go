@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
@@ -21,6 +22,7 @@ func (s *Snapshotter) takeForLosses(ctx context.Context, begin func() bool) erro
 	if taken == nil || s.lossSnapshotBlocked() {
 		return nil
 	}
+	defer s.disk.Pacer.Hurry(pacer.Snapshots)()
 	draining, cancel := context.WithTimeout(ctx, drainWithin)
 	defer cancel()
 	for _, pt := range s.set.All() {

@@ -18,6 +18,8 @@ func (p *page) node(f *stats.Node, faults overview.Faults) {
 	p.faults(faults)
 	p.histogram("millrace_sync_seconds", "Duration of write-ahead log fsyncs.", &f.Log.SyncTook)
 	p.histogram("millrace_commit_seconds", "Time from submitting a batch of writes to the log until it is committed.", &f.Log.CommitTook)
+	p.histogram("go_sched_latencies_seconds", "Time for which runnable goroutines have waited for a core.", &f.Process.Scheduling)
+	writeMetrics(p, ofBackground, withLabels(f.Process.Background, func(j *stats.BackgroundJob) string { return labels("task", j.Name) }))
 	writeMetrics(p, ofCommands, withLabels(f.Commands, func(c *stats.Command) string { return labels("cmd", c.Name) }))
 	writeMetrics(p, ofErrors, withLabels(f.Errors, func(e *stats.Error) string { return labels("err", e.Code) }))
 	var partitions []labeled[stats.Partition]
@@ -30,6 +32,12 @@ func (p *page) node(f *stats.Node, faults overview.Faults) {
 	writeMetrics(p, ofPartitions, partitions)
 	writeMetrics(p, ofReplicas, replicas)
 	writeMetrics(p, ofDatabases, databases(f))
+}
+
+// The label is not job, which Prometheus sets itself.
+var ofBackground = []metric[stats.BackgroundJob]{
+	{"millrace_background_seconds_total", "Time for which a background task has run. Its rate is the task's share.", counter, func(j *stats.BackgroundJob) float64 { return j.Worked.Seconds() }},
+	{"millrace_background_paused_seconds_total", "Time for which a background task has paused for clients.", counter, func(j *stats.BackgroundJob) float64 { return j.Rested.Seconds() }},
 }
 
 // refusal is a reason why clients may be unable to write.

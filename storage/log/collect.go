@@ -3,6 +3,7 @@ package log
 import (
 	"fmt"
 
+	"github.com/millrace-io/millrace/storage/steps"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -11,23 +12,34 @@ import (
 //
 // Segments are removed oldest first, and the directory is synced after each removal, so a crash leaves no gap in the segment numbers.
 func (l *Log) Collect(keep func(GroupID) uint64) error {
+	for {
+		removed, unlinked, err := l.collectOldest(keep)
+		if unlinked != nil {
+			err = steps.Free(unlinked, l.o.Pacer)
+			if err != nil {
+				err = fmt.Errorf("close removed log segment: %w", err)
+			}
+		}
+		if !removed || err != nil {
+			return err
+		}
+	}
+}
+
+// collectOldest removes the oldest segment if no group needs it. Unless it is recycled, the caller must free its file.
+func (l *Log) collectOldest(keep func(GroupID) uint64) (removed bool, unlinked vfs.File, err error) {
 	l.collect.Lock()
 	defer l.collect.Unlock()
-	n := l.collectable(keep)
-	if n == 0 {
-		return l.endedErr()
+	if l.collectable(keep) == 0 {
+		return false, nil, l.endedErr()
 	}
 	// The first frame of the newest segment holds the state of all groups. It must be durable before the frames that it supersedes are
 	// deleted.
 	if err := l.Sync(); err != nil {
-		return err
+		return false, nil, err
 	}
-	for range n {
-		if err := l.dropOldest(); err != nil {
-			return err
-		}
-	}
-	return nil
+	unlinked, err = l.dropOldest()
+	return err == nil, unlinked, err
 }
 
 // collectable counts the oldest segments that no group needs.
@@ -75,8 +87,8 @@ func (s *segment) allBelow(below map[GroupID]uint64) bool {
 	return true
 }
 
-// dropOldest removes the oldest segment, or recycles it as the spare.
-func (l *Log) dropOldest() error {
+// dropOldest unlinks the oldest segment and returns its file, or recycles it as the spare.
+func (l *Log) dropOldest() (unlinked vfs.File, err error) {
 	l.segMu.RLock()
 	seg := l.segs[0]
 	l.segMu.RUnlock()
@@ -88,21 +100,18 @@ func (l *Log) dropOldest() error {
 	seg.retire()
 	recycled, err := l.recycleOrRemove(seg)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	l.segMu.Lock()
 	l.segs = l.segs[1:]
 	l.segMu.Unlock()
 	if err := l.fs.SyncDir(l.dir); err != nil {
-		return l.fail(fmt.Errorf("sync directory %s: %w", l.dir, err))
+		return nil, l.fail(fmt.Errorf("sync directory %s: %w", l.dir, err))
 	}
 	if recycled {
-		return nil
+		return nil, nil
 	}
-	if err := vfs.Drop(seg.f); err != nil {
-		return fmt.Errorf("close removed log segment: %w", err)
-	}
-	return nil
+	return seg.f, nil
 }
 
 // recycleOrRemove renames the segment to the spare, or unlinks it. A file of nonstandard size is not recycled, such as one with an

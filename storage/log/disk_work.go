@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -52,6 +53,12 @@ func (l *Log) Latency() (writes int64, total, pending time.Duration) {
 		pending = max(time.Since(processStart)-time.Duration(due), 0)
 	}
 	return w.writes.Load(), time.Duration(w.total.Load()), pending
+}
+
+// Counters returns what a pacer watches.
+func (l *Log) Counters() pacer.Log {
+	writes, took, _ := l.Latency()
+	return pacer.Log{Bytes: l.stats.bytes.Load(), Writes: writes, Took: took, Pending: l.StalledFor()}
 }
 
 // Probe writes a sync mark, so that Latency is current for an idle log. It leaves the reserve alone.

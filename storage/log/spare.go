@@ -11,16 +11,13 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/broken"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // fillStep is the size of each synced write when zero-filling a spare, so that the log's own syncs never wait for 64 MiB of zeros.
 const fillStep = 256 << 10
-
-// fillPause is the pause between the writes that zero-fill the spare segment. It applies while the filled part is at least twice the
-// used part of the active segment. Without pauses, the log's own syncs would be slower (250 us instead of 146 us).
-const fillPause = 20 * time.Millisecond
 
 // largeWrite is the average log write size above which zero-filling stops. Small writes are twice as fast on previously written
 // blocks, but large writes are limited by disk bandwidth, half of which filling would consume.
@@ -133,15 +130,17 @@ func (l *Log) makeSpare(ctx context.Context) error {
 	}
 	zeros := make([]byte, fillStep) // Go page-aligns a slice of this size
 	bytes, writes := l.stats.bytes.Load(), l.stats.writes.Load()
+	run := l.o.Pacer.Begin(pacer.SpareSegment)
+	rest := run.Step(0, 0) // the log has just synced its new segment
 	for off := int64(0); off < l.o.SegmentBytes && ctx.Err() == nil; off += fillStep {
 		used := l.stats.bytes.Load() - bytes
 		if used > largeWrite*max(l.stats.writes.Load()-writes, minWrites) {
 			return nil
 		}
-		if uint64(off) >= 2*used {
-			l.pauseFilling(ctx)
-		}
+		l.pauseFilling(ctx, rest)
+		began := time.Now()
 		claimed, err := l.fill(f, zeros, off)
+		rest = run.Step(time.Since(began), fillStep)
 		if err != nil && !errors.Is(err, ErrNoSpace) {
 			return l.fail(err) // the disk is broken rather than full, as after a failed sync of the log
 		}
@@ -152,8 +151,8 @@ func (l *Log) makeSpare(ctx context.Context) error {
 	return nil
 }
 
-func (l *Log) pauseFilling(ctx context.Context) {
-	pause := time.NewTimer(fillPause)
+func (l *Log) pauseFilling(ctx context.Context, d time.Duration) {
+	pause := time.NewTimer(d)
 	defer pause.Stop()
 	select {
 	case <-ctx.Done():

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"strconv"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/pacer"
 )
 
 // GroupID identifies a Raft group on the node.
@@ -80,6 +82,8 @@ type Options struct {
 	Wrote, Synced func(time.Duration)
 	// Retry is the delay between attempts to create a spare segment. 0 means one second.
 	Retry time.Duration
+	// Pacer, if not nil, paces the filling of the spare and the freeing of segments.
+	Pacer *pacer.Pacer
 }
 
 // Errors. Every method that writes can return ErrFailed and ErrClosed.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -29,6 +30,7 @@ var ErrReadOnly = errors.New("the pack store is open read-only")
 
 // Store holds a node's packs, which are blocks of cold stream entries on disk. It is safe for concurrent use.
 type Store struct {
+	pacer    *pacer.Pacer // may be nil
 	fs       vfs.FS
 	dir      string
 	readOnly bool
@@ -45,10 +47,14 @@ type Store struct {
 	missing  int    // number of records without a file
 	sweeps   uint64
 	removals map[uint64]removal // by file number
+	unlinked uint64             // the number of removals so far
 }
 
 // Open opens the packs in the data directory dir, and removes unfinished files.
 func Open(fs vfs.FS, dir string) (*Store, error) { return open(fs, dir, false) }
+
+// SetPacer sets the pacer for writing and freeing files. It must be called before the store is used.
+func (s *Store) SetPacer(p *pacer.Pacer) { s.pacer = p }
 
 // OpenReadOnly opens the packs in the data directory dir without modifying anything.
 func OpenReadOnly(fs vfs.FS, dir string) (*Store, error) { return open(fs, dir, true) }

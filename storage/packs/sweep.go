@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"os"
-	"runtime"
 	"slices"
 	"syscall"
 	"weak"
 
+	"github.com/millrace-io/millrace/storage/steps"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -112,13 +112,12 @@ func (s *Store) removeEmpty() (removed int, err error) {
 
 // removal is an unlinked file that may still be read.
 type removal struct {
-	f       vfs.File
-	of      weak.Pointer[file]
-	cleanup runtime.Cleanup
+	f  vfs.File
+	of weak.Pointer[file]
 }
 
-// remove unlinks a file. Views and backups may still read it, so its blocks are freed only when the garbage collector finds it
-// unreachable.
+// remove unlinks a file. Views and backups may still read it, so its blocks are freed by FreeUnreachable, once the garbage
+// collector has found it unreachable.
 func (s *Store) remove(f *file) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -141,9 +140,33 @@ func (s *Store) remove(f *file) error {
 	delete(s.files, f.number)
 	if err == nil {
 		f.removed = open
-		s.removals[f.number] = removal{open, weak.Make(f), runtime.AddCleanup(f, s.free, f.number)}
+		s.removals[f.number] = removal{open, weak.Make(f)}
+		s.unlinked++
 	}
 	return nil
+}
+
+// Unlinked returns how many files were unlinked so far, and how many of them are not freed yet.
+func (s *Store) Unlinked() (total uint64, left int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.unlinked, len(s.removals)
+}
+
+// FreeUnreachable frees the unlinked files that nothing can read any more, and returns their number.
+func (s *Store) FreeUnreachable() int {
+	s.mu.Lock()
+	var numbers []uint64
+	for number, r := range s.removals {
+		if r.of.Value() == nil {
+			numbers = append(numbers, number)
+		}
+	}
+	s.mu.Unlock()
+	for _, number := range numbers {
+		s.free(number)
+	}
+	return len(numbers)
 }
 
 func (s *Store) free(number uint64) {
@@ -152,7 +175,7 @@ func (s *Store) free(number uint64) {
 	delete(s.removals, number)
 	s.mu.Unlock()
 	if ok {
-		_ = vfs.Drop(r.f) // on error, the system frees the remaining blocks when the process exits
+		_ = steps.Free(r.f, s.pacer) // on error, the system frees the remaining blocks when the process exits
 	}
 }
 
@@ -162,7 +185,6 @@ func (s *Store) Close() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range s.removals {
-		r.cleanup.Stop()
 		err = errors.Join(err, r.f.Close())
 	}
 	clear(s.removals)

@@ -20,7 +20,7 @@
 //     allocating.
 //  7. While a snapshot is written, at most one step (128 KiB) is unsynced, because one large
 //     sync at the end would delay the log's syncs. If such steps cannot keep up with the log,
-//     the step grows to 4 MiB (KeepUpWith). A Store from OpenUnthrottled has no concurrent
+//     the step grows to 4 MiB (SetPacer). A Store from OpenUnthrottled has no concurrent
 //     log writes, so its Writers never pause and sync only once, at the end.
 //
 // # Files

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/snapshot"
@@ -196,11 +198,13 @@ func TestStepsAreLongOnlyWhileTheLogIsAhead(t *testing.T) {
 		return nil
 	}))
 	logged := uint64(1 << 30)
-	s.KeepUpWith(func() uint64 { return logged })
+	p := pacer.New(time.Now)
+	p.WatchLog(func() pacer.Log { return pacer.Log{Bytes: logged} })
+	s.SetPacer(p)
 	w, err := s.Create(metaAt(1))
 	must.OK(t, err)
 	must.OK(t, w.Section(1, make([]byte, 128<<10)))
-	logged += 2 << 20
+	logged += 3 << 20
 	must.OK(t, w.Section(1, make([]byte, 8<<20+256<<10)))
 	if want := []int{128, 128, 4096, 4096, 128}; !slices.Equal(steps, want) {
 		t.Errorf("steps of %v KiB, want %v", steps, want)

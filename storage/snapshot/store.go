@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/storage/steps"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -17,19 +18,14 @@ import (
 // the log from there.
 const Retained = 2
 
-// minLead keeps snapshots ahead of the log: a Writer runs unthrottled while it has written less than minLead times as much as the log
-// has in the meantime. Snapshots that are written more slowly than the log grows never catch up, and a restart must then replay the
-// whole log. At that load, log writes queue up anyway.
-const minLead = 4
-
 // Store holds the snapshots of one group. It is safe for concurrent use, also while a snapshot is being written.
 type Store struct {
 	fs          vfs.FS
 	dir         string
 	group       uint32
 	readOnly    bool
-	unthrottled bool          // see OpenUnthrottled
-	logged      func() uint64 // returns the total bytes written to the log; see KeepUpWith
+	unthrottled bool         // see OpenUnthrottled
+	pacer       *pacer.Pacer // may be nil
 
 	// mu protects files and reserved. It is not held while sections are read.
 	mu       sync.Mutex
@@ -72,11 +68,7 @@ func (s *Store) Create(meta Meta) (*Writer, error) {
 		s.release(n)
 		return nil, fmt.Errorf("create snapshot of group %d: %w", s.group, err)
 	}
-	w.out = steps.Writer{File: f, Alone: s.unthrottled}
-	if s.logged != nil {
-		before := s.logged()
-		w.out.Hurry = func(written int64) bool { return uint64(written) < minLead*(s.logged()-before) }
-	}
+	w.out = steps.Writer{File: f, Alone: s.unthrottled, Run: s.pacer.Begin(pacer.Snapshots)}
 	return w, nil
 }
 
@@ -93,9 +85,8 @@ func (s *Store) createFile(path string) (vfs.File, error) {
 	return s.fs.OpenFile(path, flag, 0o600)
 }
 
-// KeepUpWith makes Writers speed up when the log grows fast (invariant 7). logged returns the number of bytes written to the log so
-// far. KeepUpWith must be called before the first Create.
-func (s *Store) KeepUpWith(logged func() uint64) { s.logged = logged }
+// SetPacer sets the pacer for writing and freeing snapshots (invariant 7). It must be called before the first Create.
+func (s *Store) SetPacer(p *pacer.Pacer) { s.pacer = p }
 
 // CreateRaw starts a snapshot from the raw bytes of another store's snapshot. Commit fails unless their index, term and configuration
 // index match meta.

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/millrace-io/millrace/storage/steps"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -179,7 +180,7 @@ func (s *Store) retire() {
 	gone := s.fs.SyncDir(s.dir) == nil
 	for _, f := range files {
 		if gone {
-			_ = vfs.Drop(f) // on error, the system frees the blocks when the file is closed
+			_ = steps.Free(f, s.pacer) // on error, the system frees the blocks when the file is closed
 		} else {
 			f.Close()
 		}

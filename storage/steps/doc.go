@@ -1,5 +1,5 @@
-// Package steps throttles the writing of a large file so that it does not delay the log's
-// syncs. It writes in small synced steps, with pauses between them.
+// Package steps writes and frees large files in small steps, so that they do not delay the log's syncs.
+// The node's pacer sets the pauses between the steps.
 //
-// Imported by storage/snapshot and storage/packs. Imports storage/vfs. It starts no goroutines.
+// Imported by storage/log, storage/snapshot and storage/packs. Imports storage/vfs and internal/pacer. It starts no goroutines.
 package steps

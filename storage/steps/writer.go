@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -18,8 +19,7 @@ import (
 // twice as long again, and the latencies are no better.
 const step = 128 << 10
 
-// longStep is the write size when Hurry returns true. Short steps with pauses reach only a fifth of the log's throughput under full
-// load.
+// longStep is the write size of a file that is urgent, or far behind the log. Short steps cannot keep up with a full load.
 const longStep = 4 << 20
 
 // longBuffers are reused, because a pack file may be no larger than one of them.
@@ -29,9 +29,9 @@ var longBuffers = sync.Pool{New: func() any { return new([longStep]byte) }}
 type Writer struct {
 	File  vfs.File
 	Alone bool // there are no concurrent log writes, so sync only once, at the end
-	// Hurry, if set, is called with the number of bytes written so far. If it returns true, the next step is a long one and follows
-	// without a pause.
-	Hurry func(written int64) bool
+	Run   pacer.Run
+	// Hurry, if set, reports whether the next step must be a long one, and follow without a pause.
+	Hurry func() bool
 
 	buf     []byte // its capacity is the size of the next step
 	memory  []byte // backs buf; Go page-aligns a slice of this size
@@ -73,19 +73,21 @@ func (w *Writer) begin(size int) {
 }
 
 // writeStep writes buf. Unless Alone is set, it bypasses the page cache, which saves CPU time, as the file will not be read soon. It
-// then pauses for as long as the write took, leaving the disk to the log. Without the pause, the median XADD latency was 29 ms.
+// then pauses, leaving the disk to the log. Without the pause, the median XADD latency was 29 ms.
 func (w *Writer) writeStep() {
 	if w.Alone {
 		w.wrote(w.File.WriteAt(w.buf, w.written))
 		return
 	}
 	began := time.Now()
+	w.Run.Advance(int64(len(w.buf)))
 	w.wrote(w.File.WriteSync(w.buf, w.written))
-	if w.Hurry != nil && w.Hurry(w.written) {
+	if w.Hurry != nil && w.Hurry() || w.Run.IsFarBehind() {
+		w.Run.Count(time.Since(began))
 		w.begin(longStep)
 		return
 	}
-	time.Sleep(time.Since(began))
+	time.Sleep(w.Run.Step(time.Since(began), 0))
 	w.begin(step)
 }
 

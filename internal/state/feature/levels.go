@@ -115,5 +115,6 @@ const (
 	ScarceMemory     = 8 // The log records that memory is nearly full. Indexing and the sorting of backlogs then wait.
 	TrimKeepsRunning = 8 // On a compacted stream, a job in flight stays pending when retention deletes its entry.
 	DeletedParked    = 8 // A parked job ends when its entry is deleted, and a deleted job is not parked.
+	BoundedSteps     = 8 // No step of maintenance grows with the state, and the leader chooses its length.
 	ReceivedJobs     = 8 // In a script, XQ.JOB with ORNEW does not report a job as waiting if another group has received it.
 )

@@ -46,9 +46,9 @@ func (s *StreamValue) Trim(t streams.Trim, lim streams.Limits) (removed uint64) 
 	return removed
 }
 
-// TrimEntries is streams.Stream.TrimEntries.
-func (s *StreamValue) TrimEntries(t streams.Trim, lim streams.Limits, upTo streams.ID, shouldRemove func(streams.ID) bool) (removed uint64) {
-	return s.Stream.TrimEntries(t, lim, upTo, func(id streams.ID) bool { return s.unindexIf(shouldRemove(id), id) })
+// TrimPart is streams.TrimPart.
+func (s *StreamValue) TrimPart(t streams.Trim, lim streams.Limits, p streams.TrimRange, shouldRemove func(streams.ID) bool) (removed uint64, rest streams.ID) {
+	return streams.TrimPart(s.Stream, t, lim, p, func(id streams.ID) bool { return s.unindexIf(shouldRemove(id), id) })
 }
 
 // CloseJobs closes the open jobs up to an ID, if the stream has UNIQUEBY.

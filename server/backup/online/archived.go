@@ -33,11 +33,12 @@ func (b *Backups) Backup(ctx context.Context, name backup.Name, to io.Writer, mo
 	if h.Log == nil && name.Extra {
 		return errors.New("timed out waiting for the archived log to reach the recovery point of this extra backup")
 	}
-	buffered := bufio.NewWriterSize(to, backupPart)
+	p := b.newPace()
+	buffered := bufio.NewWriterSize(pacedWriter{to, p}, paceStep) // one section can take many steps
 	if c.BackupLog && h.Packs {
-		err = b.fillNamed(ctx, name, buffered, h, m, moved)
+		err = b.fillNamed(ctx, name, buffered, h, m, p, moved)
 	} else if w, failed := backup.NewWriter(buffered, h); failed == nil {
-		err = b.fill(w, m, b.newPace(), nil)
+		err = b.fill(w, m, p, nil)
 	} else {
 		err = failed
 	}
@@ -58,7 +59,7 @@ func (b *Backups) link(ctx context.Context, by *archiver.Linker, m *checkpoint) 
 	return link
 }
 
-func (b *Backups) fillNamed(ctx context.Context, name backup.Name, to io.Writer, h backup.Head, m *checkpoint, moved func()) error {
+func (b *Backups) fillNamed(ctx context.Context, name backup.Name, to io.Writer, h backup.Head, m *checkpoint, p *pace, moved func()) error {
 	in, err := b.o.Place(b.o.Live.Config()).Open(name.Of)
 	if err != nil {
 		return err
@@ -68,7 +69,7 @@ func (b *Backups) fillNamed(ctx context.Context, name backup.Name, to io.Writer,
 		return err
 	}
 	defer w.Wait()
-	return b.fill(w, m, b.newPace(), w.AddReference)
+	return b.fill(w, m, p, w.AddReference)
 }
 
 // Made implements schedule.Node.

@@ -59,10 +59,9 @@ type Options struct {
 	Place      func(*config.Config) archive.Location // returns the configured backup location
 	Role       *standby.Role
 	Archiver   *archiver.Archiver
-	Origin     uint64      // the node's ID
-	RunID      string      // distinguishes this process's backup IDs from those of other runs
-	Program    string      // the version of this binary
-	Scarce     func() bool // reports whether memory or disk space is low; a backup must then finish quickly, because it pins overwritten data
+	Origin     uint64 // the node's ID
+	RunID      string // distinguishes this process's backup IDs from those of other runs
+	Program    string // the version of this binary
 	Logger     *slog.Logger
 }
 

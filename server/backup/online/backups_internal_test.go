@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/pacer"
 )
 
 // slowSections takes a millisecond for each section.
@@ -25,7 +27,9 @@ func TestBackupPauses(t *testing.T) {
 			}
 			return time.Since(began)
 		}
-		p := &pace{hurry: func() bool { return hurry }}
+		p := &pace{pacer: pacer.New(time.Now)}
+		p.pacer.WatchScarcity(func() bool { return hurry })
+		p.pacer.NoteWrites(1)
 		if d := took(p); d != 8*4*time.Millisecond {
 			t.Errorf("8 ms of work take %v", d)
 		}

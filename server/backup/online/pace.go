@@ -4,27 +4,22 @@ import (
 	"io"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/replication"
 )
 
-const (
-	// A backup pauses after every paceStep bytes, for paceRest times as long as they took. Without pauses, the p99 latency of XADD
-	// rises 6 to 14 times (measured with 470 MB, two cores and 2000 XADDs/s).
-	paceStep = 128 << 10
-	paceRest = 3
-	// paceLongest is the longest pause. A slower step was waiting for the disk or the network, not using the CPU.
-	paceLongest = 100 * time.Millisecond
-)
+// paceStep is the size of a step. Without pauses between steps, the p99 latency of XADD rises 6 to 14 times
+// (measured with 470 MB, two cores and 2000 XADDs/s).
+const paceStep = 128 << 10
 
-// pace throttles a backup, to leave CPU time for clients.
+// pace divides a backup into steps for the node's pacer.
 type pace struct {
-	hurry func() bool // reports whether to skip pauses: a backup pins overwritten data, and must finish quickly if memory is low
-	bytes int         // bytes written since the last pause
-	began time.Time   // when the current step began
+	pacer *pacer.Pacer
+	bytes int       // bytes written since the last pause
+	began time.Time // when the current step began
 }
 
-// newPace returns the throttle for a backup. It does not pause while Options.Scarce returns true.
-func (b *Backups) newPace() *pace { return &pace{hurry: b.o.Scarce} }
+func (b *Backups) newPace() *pace { return &pace{pacer: b.o.Disk.Pacer} }
 
 // of returns a writer that throttles sections on their way to w. A nil pace does not throttle.
 func (p *pace) of(w replication.SectionWriter) replication.SectionWriter {
@@ -53,10 +48,14 @@ type pacedWriter struct {
 
 // Write implements io.Writer.
 func (p pacedWriter) Write(b []byte) (n int, err error) {
-	err = p.step(len(b), func() (err error) {
-		n, err = p.to.Write(b)
-		return err
-	})
+	for n < len(b) && err == nil {
+		part := b[n:min(n+paceStep, len(b))]
+		err = p.step(len(part), func() error {
+			written, err := p.to.Write(part)
+			n += written
+			return err
+		})
+	}
 	return n, err
 }
 
@@ -68,9 +67,7 @@ func (p *pace) step(bytes int, write func() error) error {
 	err := write()
 	p.bytes += bytes
 	if err == nil && p.bytes >= paceStep {
-		if !p.hurry() {
-			time.Sleep(min(paceRest*time.Since(p.began), paceLongest))
-		}
+		time.Sleep(p.pacer.Step(pacer.Backups, time.Since(p.began)))
 		p.bytes, p.began = 0, time.Now()
 	}
 	return err

@@ -110,6 +110,7 @@ func Open(o Options) (*Membership, error) {
 	if err != nil {
 		return nil, err
 	}
+	store.SetPacer(o.Disk.Pacer)
 	m := &Membership{o: o, group: o.Disk.Log.Group(metaGroup)}
 	m.Observer, m.Admin, m.Remote = &Observer{m: m}, &Admin{m}, Remote{m}
 	m.Replicas = &Replicas{m: m, changed: syncx.NewSignal(), reconciling: syncx.NewMutex()}
@@ -146,7 +147,7 @@ func (m *Membership) Serve(front *resp.Server, set *partitions.Set) {
 	m.subscriptions = subcount.New(m.Cluster.RPC, front.PubSub(), m.Admin.Redirects)
 	m.resharder = reshard.New(reshard.Options{
 		Live: m.o.Live, RPC: m.Cluster.RPC, Meta: m.Cluster.Meta, Links: m.Cluster.Links, Observer: m.Observer, Replicas: reshardReplicas{set}, Router: set.ClusterRouter,
-		CrossSlotUse: &set.CrossSlotUse, Logger: m.o.Logger,
+		CrossSlotUse: &set.CrossSlotUse, Pacer: m.o.Disk.Pacer, Logger: m.o.Logger,
 	})
 	m.Remote.handle()
 	isRemoved.Handle(m.Cluster.RPC, m.Replicas.handleIsRemoved)

@@ -23,7 +23,7 @@ func (c *Collector) Stats(of stats.Kinds) *stats.Node {
 		}
 	}
 	gather(stats.OfServer, func() { f.Server = c.serverStats() })
-	gather(stats.OfProcess, func() { f.Process = processStats() })
+	gather(stats.OfProcess, func() { f.Process = processStats(c.o.Disk.Pacer) })
 	gather(stats.OfCPU, func() { f.CPU.User, f.CPU.System = machine.CPUTime() })
 	gather(stats.OfClients, func() { f.Clients = l.clients.Get(c.clientStats, l.overdue) })
 	gather(stats.OfPubSub, func() { f.PubSub = c.o.Front.PubSub().Stats() })

@@ -8,7 +8,9 @@ import (
 	"math"
 	"path/filepath"
 	"sync"
+	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
@@ -33,6 +35,7 @@ type Disk struct {
 	DataDir *storage.DataDir
 	Log     *log.Log
 	Packs   *tiered.Store // the cold entries of streams
+	Pacer   *pacer.Pacer  // of all background jobs
 	// Before030 is true if the data directory was upgraded from version 0.2.0 or older without passing through 0.3.0.
 	Before030 bool
 
@@ -53,7 +56,7 @@ func Open(c *config.Config, o Options) (*Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Disk{DataDir: dataDir, fs: o.FS, listMu: syncx.NewMutex()}
+	d := &Disk{DataDir: dataDir, Pacer: pacer.New(time.Now), fs: o.FS, listMu: syncx.NewMutex()}
 	d.segmentBytes = d.segmentSize(c)
 	if err := d.open(c, o); err != nil {
 		return nil, errors.Join(err, dataDir.Close())
@@ -83,6 +86,7 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 	if d.Packs, err = tiered.Open(d.fs, c.Dir, o.Logger); err != nil {
 		return err
 	}
+	d.Packs.SetPacer(d.Pacer)
 	d.recallLostPacks()
 	// Read the snapshots and the log concurrently, because both are slow.
 	var restored sync.WaitGroup
@@ -96,8 +100,11 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 	}
 	d.Log, err = log.Open(d.fs, filepath.Join(c.Dir, storage.LogDirName), log.Options{
 		SegmentBytes: d.segmentBytes, Sync: syncMode(c.Fsync), Logger: o.Logger, Fatal: o.Fatal,
-		Wrote: o.Diagnostics.RecordWrite, Synced: o.Diagnostics.RecordSync,
+		Wrote: o.Diagnostics.RecordWrite, Synced: o.Diagnostics.RecordSync, Pacer: d.Pacer,
 	})
+	if err == nil {
+		d.Pacer.WatchLog(d.Log.Counters)
+	}
 	if errors.Is(err, log.ErrNoSpace) {
 		return d.NoSpace(err)
 	}

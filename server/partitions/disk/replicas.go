@@ -42,7 +42,7 @@ func (d *Disk) openReplicas() (err error) {
 func (d *Disk) openReplica(id replication.PartitionID) (Replica, error) {
 	s, err := snapshot.Open(d.fs, d.DataDir.Dir(), uint32(raftstore.GroupOf(id)))
 	if err == nil {
-		s.KeepUpWith(func() uint64 { return d.Log.Stats().Bytes })
+		s.SetPacer(d.Pacer)
 	}
 	return Replica{ID: id, Snapshots: s}, err
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -22,8 +23,6 @@ import (
 )
 
 const (
-	// batchPauseFactor throttles a migration: the pause after a batch is this multiple of the time that the batch took.
-	batchPauseFactor = 3
 	// durableEvery is roughly how often the target partition saves the migrated batches in a snapshot. In between, the source
 	// partition takes no snapshot and its log grows.
 	durableEvery = time.Minute
@@ -133,7 +132,7 @@ func (mi *migration) step(ctx context.Context) (pause time.Duration, err error) 
 			err = mi.importBatch(ctx, given)
 		}
 	}
-	return min(batchPauseFactor*time.Since(began), time.Second), err
+	return mi.Pacer.Step(pacer.Migration, time.Since(began)), err
 }
 
 // exportBatch makes the source partition export the next batch of the remaining slots. Slots whose keys are used together by scripts

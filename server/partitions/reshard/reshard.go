@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
@@ -86,6 +87,7 @@ type Options struct {
 	Replicas     Replicas
 	Router       Router
 	CrossSlotUse *routing.CrossSlotUse
+	Pacer        *pacer.Pacer // may be nil
 	Logger       *slog.Logger
 }
 

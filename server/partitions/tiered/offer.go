@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/storage/packs"
@@ -206,7 +207,8 @@ func (s *Store) handleFetchFile(ctx context.Context, from mesh.Identity, q fetch
 	if len(keys) == 0 {
 		return response, err
 	}
-	tried, _, err := s.fetchIntoFile(ctx, keys, of.node, q.Hurry > 0)
+	pace := packs.Pace{Job: pacer.PackFetches, Hurry: func() bool { return q.Hurry > 0 }}
+	tried, _, err := s.fetchIntoFile(ctx, keys, of.node, pace)
 	if err != nil && ctx.Err() == nil {
 		s.logger.Error("cannot write cold entries fetched from another node to disk", "code", "pack-write-failed", "err", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -216,13 +217,14 @@ func (p *Packer) pack(ctx context.Context, sums keyspace.StreamSums) (more bool,
 	if largest == nil {
 		return false, nil
 	}
-	before := p.packed()
+	began, before := time.Now(), p.packed()
 	var all [][][]byte
 	largest.partition.WithMachine(func(m *commands.Machine) { all = m.NextPacks(p.until - before) })
 	if len(all) > 0 && !p.failed.Load() {
 		p.noteProgress()
 	}
 	err = p.propose(ctx, largest, all)
+	p.store.pacer.Count(pacer.Packing, time.Since(began))
 	if p.packed() == before { // nothing was packed: the streams are too small, or have changed meanwhile
 		p.until, p.pause = 0, time.Now().Add(pollIdle)
 	}

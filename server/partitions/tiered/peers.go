@@ -163,8 +163,8 @@ func (s *Store) fetchFrom(ctx context.Context, node uint64, k packs.Key) (packs.
 
 // fetchIntoFile fetches a prefix of keys into one new file. It returns how many packs it tried, and how many of them were found
 // nowhere.
-func (s *Store) fetchIntoFile(ctx context.Context, keys []packs.Key, first uint64, hurry bool) (tried, nowhere int, err error) {
-	f := newFile{store: s, pace: packs.Pace{Hurry: func() bool { return hurry }}}
+func (s *Store) fetchIntoFile(ctx context.Context, keys []packs.Key, first uint64, pace packs.Pace) (tried, nowhere int, err error) {
+	f := newFile{store: s, pace: pace}
 	for began := time.Now(); tried < len(keys) && !f.full() && time.Since(began) < fileFetchTime; {
 		next := keys[tried:min(tried+fetchedAtOnce, len(keys))]
 		copies := syncx.Map(next, func(k packs.Key) *packs.Copy {

@@ -9,6 +9,7 @@ import (
 	"time"
 	"weak"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/packs"
@@ -60,7 +61,7 @@ func (p *Packer) unreferenced() map[packs.Key]bool {
 
 // replaceFiles copies the live packs out of the files of a purge, and unlinks those.
 func (s *Store) replaceFiles(ctx context.Context, purge *packs.Purge) error {
-	pace := packs.Pace{Hurry: func() bool { return ctx.Err() != nil }}
+	pace := packs.Pace{Job: pacer.PackCompaction, Hurry: func() bool { return ctx.Err() != nil }}
 	for purge.Left() != "" {
 		removed, err := purge.Compact(pace, min(s.copySpace().Compact, s.LargestFile()))
 		if err := errors.Join(err, ctx.Err()); err != nil {
@@ -69,7 +70,9 @@ func (s *Store) replaceFiles(ctx context.Context, purge *packs.Purge) error {
 		if path := purge.Left(); removed == 0 && path != "" {
 			return fmt.Errorf("cannot copy %s: the disk is nearly full, or the file is damaged", path)
 		}
-		runtime.GC() // frees the disk blocks for the next copy, as in Store.Sweep
+		runtime.GC() // an operator waits, and the next copy may need the space
+		s.files.FreeUnreachable()
+		s.unlinked.Notify()
 	}
 	return nil
 }
@@ -94,6 +97,7 @@ func (p *Packer) erase(ctx context.Context, purge *packs.Purge) error {
 		if !p.oldViews.inUse() {
 			purge.Erase()
 		}
+		p.store.files.FreeUnreachable()
 		path, err := purge.InUse()
 		switch {
 		case path == "" || err != nil:

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/packs"
@@ -166,6 +167,7 @@ func (s *Store) write(ctx context.Context) {
 func (s *Store) pace() packs.Pace {
 	q := &s.queue
 	return packs.Pace{
+		Job:         pacer.PackWrites,
 		Hurry:       func() bool { _, urgent, _ := q.peek(0); return urgent || Pace(q.pace.Load()) != Gentle },
 		Compression: s.compression,
 	}

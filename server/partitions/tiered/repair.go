@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/storage/packs"
 )
 
@@ -147,7 +148,7 @@ func (re *repairer) examine(ctx context.Context) map[uint64]bool {
 func (re *repairer) fetchAll(ctx context.Context, keys []packs.Key) error {
 	lost := 0
 	for rest := keys; len(rest) > 0; {
-		tried, nowhere, err := re.fetchIntoFile(ctx, rest, 0, false)
+		tried, nowhere, err := re.fetchIntoFile(ctx, rest, 0, packs.Pace{Job: pacer.Repairs})
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -26,9 +27,8 @@ const (
 	// rewrittenAtOnce is the approximate number of bytes that one log entry reads from packs.
 	rewrittenAtOnce = 4 << 20
 	// A pass that need not hurry reads only rewrittenGently for each log entry, which then delays
-	// clients by about a millisecond. After each, it rests gentleRest times as long as that took.
+	// clients by about a millisecond.
 	rewrittenGently = 256 << 10
-	gentleRest      = 2
 )
 
 // rewriter moves entries out of their packs: to reclaim disk space, to merge small blocks, or back to memory.
@@ -50,8 +50,13 @@ type conditions struct {
 	scarce     bool // Space.Scarce
 }
 
-// gentle reports whether a pass has time: no load adds garbage, and neither memory nor space is short.
-func (c conditions) gentle() bool { return c.quiet && !c.fragmented && !c.unpacks && !c.scarce }
+// urgent reports whether a pass must not rest, because memory or space is short.
+func (c conditions) urgent() bool { return c.fragmented || c.unpacks || c.scarce }
+
+// gentle reports whether a pass should take short steps.
+func (w *rewriter) gentle(now conditions) bool {
+	return !now.urgent() && w.store.pacer.Load() == pacer.Light
+}
 
 type passResult struct {
 	conditions
@@ -120,6 +125,7 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 	if !now.scarce {
 		result.pause = max(result.pause, passEvery)
 	}
+	run := w.store.pacer.Begin(pacer.Rewriting)
 	for r, plan := range plans {
 		result.planned = result.planned || len(plan) > 0
 		for len(plan) > 0 && ctx.Err() == nil {
@@ -127,15 +133,16 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 			if limit < min(plan[0].bytes, rewrittenAtOnce) || limit == 0 {
 				break
 			}
-			gentle := now.gentle() && w.Packer.packed() == w.packed
-			if gentle {
+			if w.gentle(now) && !run.IsFarBehind() {
 				limit = min(limit, rewrittenGently)
 			}
 			var done bool
 			started := time.Now()
 			plan, done = w.rewrite(ctx, r, plan, limit, toMemory)
-			if gentle && len(plan) > 0 {
-				syncx.Sleep(ctx, gentleRest*time.Since(started))
+			if now.urgent() {
+				run.Count(time.Since(started))
+			} else {
+				syncx.Sleep(ctx, run.Step(time.Since(started), limit))
 			}
 			result.rewritten = result.rewritten || done
 		}
@@ -185,7 +192,7 @@ func (w *rewriter) plan(now conditions, toMemory bool) (map[*Replica][]plannedRa
 		maxBlocks = 1
 	}
 	maxBytes := int64(maxMerged)
-	if now.gentle() {
+	if w.gentle(now) {
 		maxBytes = rewrittenGently
 	}
 	all := now.unpacks

@@ -2,9 +2,9 @@ package tiered
 
 import (
 	"context"
-	"runtime"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/storage/packs"
 )
 
@@ -28,6 +28,7 @@ func (s *Store) scrub(ctx context.Context) {
 		case now := <-tick.C:
 			turn := uint64(now.UnixNano()/int64(verifyEvery)) % verifyTurns
 			s.Verify(func(f packs.File) bool { return f.Number%verifyTurns == turn && ctx.Err() == nil })
+			s.pacer.Count(pacer.Scrubbing, time.Since(now))
 		}
 	}
 }
@@ -38,7 +39,7 @@ func (s *Store) compact(ctx context.Context) {
 		if space.Scarce {
 			garbage = scarceGarbage
 		}
-		pace := packs.Pace{Hurry: func() bool { return ctx.Err() != nil }}
+		pace := packs.Pace{Job: pacer.PackCompaction, Hurry: func() bool { return ctx.Err() != nil }}
 		removed, err := s.files.Compact(pace, garbage, min(space.Compact, s.LargestFile()))
 		if err != nil {
 			s.logger.Error("cannot reclaim the disk space of deleted cold entries", "code", "pack-write-failed", "err", err)
@@ -47,7 +48,7 @@ func (s *Store) compact(ctx context.Context) {
 			return
 		}
 		s.forgetGone()
-		runtime.GC() // frees the disk blocks of the deleted files, as in Store.Sweep
+		s.unlinked.Notify()
 	}
 }
 

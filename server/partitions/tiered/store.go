@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -28,6 +28,7 @@ var ErrMissing = errors.New("cold entries are missing")
 // Store stores the packs of one data directory. It is safe for concurrent use.
 type Store struct {
 	files     *packs.Store
+	pacer     *pacer.Pacer // may be nil
 	logger    *slog.Logger
 	cache     cache
 	queue     queue
@@ -42,6 +43,7 @@ type Store struct {
 
 	expected chan func()  // the read-ahead queue; requests are dropped when it is full
 	swept    syncx.Signal // notified when files may have become sparse
+	unlinked syncx.Signal // notified when files were unlinked
 
 	overdue    atomic.Int64  // the unfinished local reads that are older than hedgeAfter
 	replacing  atomic.Int32  // failed reads that are fetching another copy, which has its own timeouts
@@ -72,7 +74,7 @@ func OpenReadOnly(fs vfs.FS, dir string, logger *slog.Logger) (*Store, error) {
 }
 
 func open(store func(vfs.FS, string) (*packs.Store, error), fs vfs.FS, dir string, logger *slog.Logger) (s *Store, err error) {
-	s = &Store{logger: logger, expected: make(chan func(), maxExpected), swept: syncx.NewSignal(), wasLost: map[packs.Key]bool{}}
+	s = &Store{logger: logger, expected: make(chan func(), maxExpected), swept: syncx.NewSignal(), unlinked: syncx.NewSignal(), wasLost: map[packs.Key]bool{}}
 	if s.files, err = store(fs, dir); err != nil {
 		return nil, err
 	}
@@ -87,6 +89,12 @@ func open(store func(vfs.FS, string) (*packs.Store, error), fs vfs.FS, dir strin
 	return s, nil
 }
 
+// SetPacer sets the node's pacer. It must be called before Run.
+func (s *Store) SetPacer(p *pacer.Pacer) {
+	s.pacer = p
+	s.files.SetPacer(p)
+}
+
 // keepOpenFor limits how long a pack file stays open, so that an idle node holds no descriptors for them.
 const keepOpenFor = 5 * time.Second
 
@@ -96,11 +104,12 @@ func (s *Store) KeepOpen(files int) { s.files.KeepOpen(files) }
 // Close closes the store. Run must have returned.
 func (s *Store) Close() error { return s.files.Close() }
 
-// Run writes new packs, reads ahead, and compacts and scrubs the files, until ctx ends.
+// Run writes new packs, reads ahead, and compacts, scrubs and frees the files, until ctx ends.
 func (s *Store) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	all.Go(func() { s.write(ctx) })
 	all.Go(func() { s.scrub(ctx) })
+	all.Go(func() { s.freeUnlinked(ctx) })
 	all.Go(func() {
 		for syncx.Sleep(ctx, keepOpenFor) {
 			s.files.CloseKept()
@@ -237,7 +246,7 @@ func (s *Store) Sweep(kept []Names, young func(group uint32, index uint64) bool)
 	removed, err := s.files.Sweep(recordsOf(kept), func(k packs.Key) bool { return young(k.Group, k.Index) || s.offers.name(k) })
 	s.forgetGone()
 	if removed > 0 {
-		runtime.GC() // frees the disk blocks of the deleted files, unless a view of the state still references them
+		s.unlinked.Notify()
 	}
 	s.swept.Notify()
 	return err

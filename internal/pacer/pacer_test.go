@@ -1,0 +1,178 @@
+package pacer_test
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/pacer"
+)
+
+const ms = time.Millisecond
+
+// node is a pacer with a scripted clock, log and client.
+type node struct {
+	*pacer.Pacer
+	now    time.Time
+	log    pacer.Log
+	scarce bool
+	// In each millisecond, clients write that many commands and bytes, and the sync takes that long.
+	writes, bytes int
+	sync          time.Duration
+}
+
+func newNode() *node {
+	n := &node{now: time.Unix(1e9, 0), writes: 1, sync: ms / 4}
+	n.Pacer = pacer.New(func() time.Time { return n.now })
+	n.WatchLog(func() pacer.Log { return n.log })
+	n.WatchScarcity(func() bool { return n.scarce })
+	n.run(5 * time.Second)
+	return n
+}
+
+// worker is a job that always has work. Each step has 128 KiB.
+type worker struct {
+	job        pacer.Job
+	step       time.Duration
+	run        pacer.Run
+	next       time.Time // when its current step ends
+	worked     time.Duration
+	longestGap time.Duration
+}
+
+// run lets time pass, and returns the share of it that each worker has used.
+func (n *node) run(d time.Duration, workers ...*worker) (shares []float64) {
+	for _, w := range workers {
+		w.run, w.next, w.worked = n.Begin(w.job), n.now.Add(w.step), 0
+	}
+	for range d / ms {
+		n.now = n.now.Add(ms)
+		if n.writes > 0 {
+			n.NoteWrites(n.writes)
+			n.log = pacer.Log{Bytes: n.log.Bytes + uint64(n.bytes), Writes: n.log.Writes + 1, Took: n.log.Took + n.sync}
+		}
+		for _, w := range workers {
+			if !n.now.Before(w.next) {
+				rest := w.run.Step(w.step, 128<<10)
+				w.next, w.worked, w.longestGap = n.now.Add(rest+w.step), w.worked+w.step, max(w.longestGap, rest)
+			}
+		}
+	}
+	for _, w := range workers {
+		shares = append(shares, float64(w.worked)/float64(d))
+	}
+	return shares
+}
+
+func TestShares(t *testing.T) {
+	type jobs = []pacer.Job
+	idle := func(n *node) {
+		n.writes = 0
+		n.run(time.Second)
+	}
+	slowSyncs := func(n *node) {
+		n.run(100*ms, &worker{job: pacer.Snapshots, step: ms})
+		n.sync = 5 * ms
+	}
+	for _, row := range []struct {
+		name    string
+		prepare func(*node)
+		jobs    jobs
+		want    []float64
+	}{
+		{"one job on the disk", nil, jobs{pacer.Snapshots}, []float64{0.5}},
+		{"two divide the share", nil, jobs{pacer.Snapshots, pacer.PackWrites}, []float64{0.25, 0.25}},
+		{"a backup counts twice", nil, jobs{pacer.Backups}, []float64{0.25}},
+		{"the shares are independent", nil, jobs{pacer.Snapshots, pacer.Backlogs}, []float64{0.5, 0.25}},
+		{"urgent jobs use no share", nil, jobs{pacer.Repairs, pacer.Timers, pacer.Snapshots}, []float64{1, 1, 0.5}},
+		{"without clients", idle, jobs{pacer.Snapshots, pacer.Backups, pacer.Backlogs}, []float64{1, 1, 1}},
+		{"slow syncs", slowSyncs, jobs{pacer.Snapshots, pacer.Backlogs}, []float64{0.125, 0.25}},
+		{"scarcity", func(n *node) { n.scarce = true }, jobs{pacer.Backups, pacer.Rewriting, pacer.Backlogs}, []float64{1, 1, 0.25}},
+		{"a snapshot after a loss", func(n *node) { n.Hurry(pacer.Snapshots) }, jobs{pacer.Snapshots}, []float64{1}},
+		{"after the hurry", func(n *node) { n.Hurry(pacer.Snapshots)() }, jobs{pacer.Snapshots}, []float64{0.5}},
+		{"a snapshot keeps its lead", func(n *node) { n.bytes = 12 << 10 }, jobs{pacer.Snapshots}, []float64{0.75}},
+	} {
+		n := newNode()
+		if row.prepare != nil {
+			row.prepare(n)
+		}
+		var workers []*worker
+		for _, job := range row.jobs {
+			workers = append(workers, &worker{job: job, step: 2 * ms})
+		}
+		for i, got := range n.run(20*time.Second, workers...) {
+			if math.Abs(got-row.want[i]) > 0.02 {
+				t.Errorf("%s: the share of %v is %.3f, want %.3f", row.name, row.jobs[i], got, row.want[i])
+			}
+		}
+	}
+}
+
+func TestShareReturnsWhenSyncsAreFastAgain(t *testing.T) {
+	n, w := newNode(), &worker{job: pacer.Snapshots, step: 2 * ms}
+	n.run(time.Second, w)
+	n.sync = 5 * ms
+	n.run(time.Second, w)
+	n.sync = ms / 4
+	if got := n.run(20*time.Second, w)[0]; got < 0.48 {
+		t.Errorf("the share is %.3f, want 0.5", got)
+	}
+}
+
+func TestLongStepsStarveNoOtherJob(t *testing.T) {
+	short := &worker{job: pacer.Backlogs, step: ms}
+	newNode().run(time.Minute, short, &worker{job: pacer.Migration, step: 3 * time.Second}, &worker{job: pacer.Rewriting, step: 400 * ms})
+	if short.worked < 59*ms || short.longestGap > time.Second {
+		t.Errorf("it has worked for %v, and rested for up to %v", short.worked, short.longestGap)
+	}
+}
+
+func TestFirstWriteAfterAPauseGetsTheDisk(t *testing.T) {
+	n := newNode()
+	n.writes = 0
+	n.run(time.Second)
+	n.log.Pending = ms
+	if rest := n.Step(pacer.Snapshots, ms); rest == 0 {
+		t.Error("the job does not rest while a write waits")
+	}
+}
+
+func TestLoad(t *testing.T) {
+	for _, row := range []struct {
+		writes, bytes int
+		want          pacer.Load
+	}{{0, 0, pacer.Idle}, {10, 10 << 10, pacer.Light}, {30, 0, pacer.Heavy}, {1, 40 << 10, pacer.Heavy}} {
+		n := newNode()
+		n.Load()
+		n.writes, n.bytes = row.writes, row.bytes
+		n.run(time.Second)
+		if got := n.Load(); got != row.want {
+			t.Errorf("%d writes of %d bytes in each ms: got load %d, want %d", row.writes, row.bytes, got, row.want)
+		}
+	}
+}
+
+func TestGarbageCollectionsAreRareUnlessSpaceIsScarce(t *testing.T) {
+	for scarce, want := range map[bool]int{false: 3, true: 30} {
+		n, got := newNode(), 0
+		n.scarce = scarce
+		for range 30 {
+			if n.MayCollect() {
+				got++
+			}
+			n.run(time.Second)
+		}
+		if got != want {
+			t.Errorf("scarce %v: %d collections in 30 s, want %d", scarce, got, want)
+		}
+	}
+}
+
+func TestUsageHasTheTimesOfEachJob(t *testing.T) {
+	n := newNode()
+	n.Step(pacer.Backlogs, ms)
+	n.Count(pacer.Backlogs, ms)
+	if got, want := n.Usage()[pacer.Backlogs], (pacer.Usage{Job: pacer.Backlogs, Worked: 2 * ms, Rested: 3 * ms}); got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
