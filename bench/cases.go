@@ -29,6 +29,7 @@ func cases() []*testCase {
 	all = append(all, pendingCases()...)
 	all = append(all, pubsubCases()...)
 	all = append(all, besideCases()...)
+	all = append(all, pauseCases(0)...)
 	all = append(all, slowDiskCase())
 	all = append(all, stallCases()...)
 	all = append(all, memoryCases()...)
@@ -52,6 +53,7 @@ func cases() []*testCase {
 	all = append(all, clientCases()...)
 	all = append(all, libraryCases()...)
 	all = append(all, pipelineCases()...)
+	all = append(all, pauseCases(clusterNodes)...)
 	// From here on, clusters keep running until the benchmark exits.
 	all = append(all, clusterClientCase())
 	all = append(all, clusterPipelineCases()...)

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -27,10 +28,17 @@ func stallCases() []*testCase {
 			},
 		}
 	}
+	deleteConsumer := []string{"XGROUP", "DELCONSUMER", longStream, group, "c"}
 	return []*testCase{
 		holdUp("mset", "an MSET of 1M names that were just deleted", 1000, (*job).deletedNames),
 		holdUp("history", "a consumer that reads its history of 1M pending entries", 10, func(j *job) ([]string, error) {
 			return []string{"XREADGROUP", "GROUP", group, "c", "STREAMS", longStream, "0"}, j.leavePending()
+		}),
+		holdUp("delconsumer", "XGROUP DELCONSUMER with 1M pending entries", 2000, func(j *job) ([]string, error) {
+			return deleteConsumer, j.leavePending()
+		}),
+		holdUp("delconsumer-queue", "XGROUP DELCONSUMER with 1M jobs of a work queue", 2000, func(j *job) ([]string, error) {
+			return deleteConsumer, errors.Join(j.leavePending(), j.doOwn("XQ.SET", longStream, "GROUP", group, "ACKWAIT", "600000"))
 		}),
 		holdUp("append", "the first APPEND to a value of 100 MB", 1, func(j *job) ([]string, error) {
 			_, err := j.do("SET", j.key, strings.Repeat("x", j.scaled(100<<20)))
