@@ -126,16 +126,14 @@ func (b *Backups) offer(states *checkpoint, fast bool, write func(io.Writer, *ch
 	from, to := io.Pipe()
 	open := &openBackup{from: from, end: time.AfterFunc(backupUnread, func() { b.close(id) })}
 	b.open[id] = open
-	var p *pace
-	if !fast {
-		p = b.newPace()
-	}
-	b.o.Logger.Info("backup started", "id", id, "pauses", p != nil)
+	p := b.newPace()
+	p.fast = fast
+	b.o.Logger.Info("backup started", "id", id, "pauses", !fast)
 	go func() { _ = to.CloseWithError(write(to, states, p)) }() // ends when the reader is closed, or the process exits
 	return id
 }
 
-// write writes a backup of the given states. It is throttled unless p is nil.
+// write writes a backup of the given states.
 func (b *Backups) write(to io.Writer, m *checkpoint, p *pace) error {
 	defer b.keepRemote(m)()
 	buffered := bufio.NewWriterSize(to, backupPart)

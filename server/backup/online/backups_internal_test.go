@@ -37,8 +37,10 @@ func TestBackupPauses(t *testing.T) {
 		if d := took(p); d != 8*time.Millisecond {
 			t.Errorf("without memory for pauses 8 ms of work take %v", d)
 		}
-		if d := took(nil); d != 8*time.Millisecond {
-			t.Errorf("without a pace 8 ms of work take %v", d)
+		fast := &pace{pacer: pacer.New(time.Now), fast: true}
+		fast.pacer.NoteWrites(1)
+		if d, counted := took(fast), fast.pacer.Usage()[pacer.Backups].Worked; d != 8*time.Millisecond || counted != d {
+			t.Errorf("in a fast backup, 8 ms of work take %v, and count as %v", d, counted)
 		}
 	})
 }

@@ -15,19 +15,15 @@ const paceStep = 128 << 10
 // pace divides a backup into steps for the node's pacer.
 type pace struct {
 	pacer *pacer.Pacer
+	fast  bool      // the steps are only counted
 	bytes int       // bytes written since the last pause
 	began time.Time // when the current step began
 }
 
 func (b *Backups) newPace() *pace { return &pace{pacer: b.o.Disk.Pacer} }
 
-// of returns a writer that throttles sections on their way to w. A nil pace does not throttle.
-func (p *pace) of(w replication.SectionWriter) replication.SectionWriter {
-	if p == nil {
-		return w
-	}
-	return paced{w, p}
-}
+// of returns a writer that throttles sections on their way to w.
+func (p *pace) of(w replication.SectionWriter) replication.SectionWriter { return paced{w, p} }
 
 // paced is a throttled replication.SectionWriter.
 type paced struct {
@@ -67,7 +63,11 @@ func (p *pace) step(bytes int, write func() error) error {
 	err := write()
 	p.bytes += bytes
 	if err == nil && p.bytes >= paceStep {
-		time.Sleep(p.pacer.Step(pacer.Backups, time.Since(p.began)))
+		if took := time.Since(p.began); p.fast {
+			p.pacer.Count(pacer.Backups, took)
+		} else {
+			time.Sleep(p.pacer.Step(pacer.Backups, took))
+		}
 		p.bytes, p.began = 0, time.Now()
 	}
 	return err
