@@ -52,6 +52,14 @@ func JobID(ctx context.Context) string {
 	return ""
 }
 
+// ConsumerGroup returns the group whose handler has this context, or "" outside a handler.
+func ConsumerGroup(ctx context.Context) string {
+	if a, is := ctx.Value(attemptKey{}).(*attempt); is {
+		return a.session.Group
+	}
+	return ""
+}
+
 // SetResult sets the result that Queue.Result returns if the handler of this context succeeds. It
 // needs Consumer.History. A result that cannot be stored, such as one above 64 KiB, is logged and
 // dropped; the message is still acknowledged. Outside a handler, SetResult does nothing.

@@ -123,6 +123,9 @@ func (t Telemetry) Process() messaging.Middleware {
 		return func(ctx context.Context, m messaging.Message) error {
 			began := time.Now()
 			about := t.attributes("process", m.Topic)
+			if group := messaging.ConsumerGroup(ctx); group != "" {
+				about = append(about, attribute.String("messaging.consumer.group.name", group))
+			}
 			from := trace.SpanContextFromContext(w3c.Extract(ctx, carrierOf(&m)))
 			if t.ContinueTrace && from.IsValid() {
 				ctx = trace.ContextWithRemoteSpanContext(ctx, from)

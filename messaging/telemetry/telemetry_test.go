@@ -77,3 +77,21 @@ func TestMetricsFollowTheConventions(t *testing.T) {
 		}
 	}
 }
+
+func TestMetricsNameTheConsumerGroup(t *testing.T) {
+	all := map[string]*histogram{}
+	measured := telemetry.Telemetry{Meter: recorder{meter: meter{histograms: all}}}
+	b := new(memory.Broker)
+	must.OK(t, b.Publish(t.Context(), messaging.Message{ID: "1", Topic: "jobs"}))
+	ctx, stop := context.WithCancel(t.Context())
+	handler := measured.Process()(func(context.Context, messaging.Message) error {
+		stop()
+		return nil
+	})
+	must.OK(t, (&messaging.Consumer{Broker: b, Topics: []string{"jobs"}, Group: "crew", Handler: handler}).Run(ctx))
+	for _, name := range []string{"messaging.process.duration", "messaging.process.lag"} {
+		if got, _ := all[name].attributes.Value("messaging.consumer.group.name"); got.AsString() != "crew" {
+			t.Errorf("%s names the group %q", name, got.AsString())
+		}
+	}
+}

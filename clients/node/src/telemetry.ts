@@ -24,13 +24,15 @@ export class Telemetry {
   readonly #tracer = this.#api.trace.getTracer(SCOPE)
   readonly #histograms: Partial<Record<Metric, OpenTelemetry.Histogram>> = {}
   readonly #stream: string
+  readonly #group: string | undefined
 
-  static ifEnabled(option: boolean | undefined, stream: string): Telemetry | undefined {
-    return checkFlag('telemetry', option) ? new Telemetry(stream) : undefined
+  static ifEnabled(option: boolean | undefined, stream: string, group?: string): Telemetry | undefined {
+    return checkFlag('telemetry', option) ? new Telemetry(stream, group) : undefined
   }
 
-  constructor(stream: string) {
+  constructor(stream: string, group?: string) {
     this.#stream = stream
+    this.#group = group
   }
 
   /** Runs `add` in a span, and passes it the fields that identify the span. */
@@ -56,6 +58,7 @@ export class Telemetry {
     const { context, trace, ROOT_CONTEXT, SpanKind, SpanStatusCode } = this.#api
     const began = now()
     const attributes = this.#attributes('process')
+    attributes['messaging.consumer.group.name'] = this.#group
     const sender = this.#extract(job.fields)
     const parent = sender ? trace.setSpanContext(ROOT_CONTEXT, sender) : ROOT_CONTEXT
     const span = this.#tracer.startSpan(`process ${this.#stream}`, {

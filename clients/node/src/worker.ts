@@ -82,14 +82,15 @@ export class Worker extends EventEmitter<Events> {
     this.name = checkName('the name of the queue', name)
     this.#keepsResults = Boolean(options.history)
     this.#concurrency = checkCount('concurrency', options.concurrency ?? 1)
-    this.#group = new Group(name, checkName('group', options.group ?? 'workers'), options)
+    const group = checkName('group', options.group ?? 'workers')
+    this.#group = new Group(name, group, options)
     this.#consumer = new Consumer(this.#group, options, error => this.#report(error), (loss, cause) => {
       this.#emitOnce(new Error(`${loss}: ${textOf(cause)}`, { cause }), textOf(cause))
     })
     this.#runner = new Runner({
       handler: handler.bind(this),
       timeout: checkTimeout(options.timeout ?? Infinity),
-      telemetry: Telemetry.ifEnabled(options.telemetry, name),
+      telemetry: Telemetry.ifEnabled(options.telemetry, name, group),
       slots: () => this.#group.sequential ? 1 : this.#concurrency,
       wake: () => this.#wake(),
       warn: error => this.#emitError(error),

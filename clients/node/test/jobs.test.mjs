@@ -284,6 +284,7 @@ describe('handlers', concurrently, () => {
     const duration = measured['messaging.process.duration']
     assert.deepEqual([duration.explicitBucketBoundaries[0], duration.explicitBucketBoundaries.at(-1)], [0.005, 10])
     assert.deepEqual([duration['messaging.system'], duration['messaging.operation.name']], ['millrace', 'process'])
+    assert.equal(duration['messaging.consumer.group.name'], 'workers')
     await queue.add({ n: 2 }, { id: 'hourly', every: history, delay: 0 })
     assert.deepEqual((await next()).fields, { n: '2' })
   })

@@ -54,8 +54,9 @@ class Operation:
 
 
 class Telemetry:
-    def __init__(self, stream: str) -> None:
+    def __init__(self, stream: str, group: str) -> None:
         self._stream = stream
+        self._group = group
         self._trace = _api("trace")
         self._tracer = self._trace.get_tracer("millrace")
         self._w3c = _api("trace.propagation.tracecontext").TraceContextTextMapPropagator()
@@ -81,7 +82,7 @@ class Telemetry:
         operation.end()
 
     def process(self, job: Job) -> Operation:
-        attributes = self._attributes("process")
+        attributes = self._attributes("process") | {"messaging.consumer.group.name": self._group}
         parent = self._w3c.extract(job.fields)
         sender = self._trace.get_current_span(parent).get_span_context()
         span = self._tracer.start_span(
@@ -104,9 +105,9 @@ class Telemetry:
         }
 
 
-def load_telemetry(enabled: bool, stream: str) -> Telemetry | None:
+def load_telemetry(enabled: bool, stream: str, group: str = "") -> Telemetry | None:
     try:
-        return Telemetry(stream) if check_flag("telemetry", enabled) else None
+        return Telemetry(stream, group) if check_flag("telemetry", enabled) else None
     except ImportError as error:
         raise ImportError("the option telemetry needs the package opentelemetry-api") from error
 

@@ -84,7 +84,7 @@ class Worker:
         check_count("concurrency", concurrency)
         drain_seconds = milliseconds("drain", drain) / 1000
         time_limit = None if timeout is None else check_timeout(timeout)
-        instruments = load_telemetry(telemetry, name)
+        instruments = load_telemetry(telemetry, name, group)
 
         def new_consumer() -> Consumer:
             commands = Group(name, group, settings, address)
