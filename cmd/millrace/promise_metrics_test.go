@@ -22,6 +22,7 @@ func metrics() []string {
 	fill(reflect.ValueOf(&faults).Elem())
 	node := new(stats.Node)
 	fill(reflect.ValueOf(node).Elem())
+	node.Streams.Shown[0].Topic = nil
 	node.Streams.Shown[1].Topic = &stats.Topic{Shards: 1, Found: make([]stats.Shard, 1)}
 	all := strings.Split(string(web.Metrics(node, faults)), "# HELP ")[1:]
 	node.Archive.Role = "follows" // a standby has metrics that other nodes lack
@@ -93,6 +94,9 @@ func fill(v reflect.Value) {
 		for i := range v.Len() {
 			fill(v.Index(i))
 		}
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		fill(v.Elem())
 	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
 			fill(v.Field(i))
