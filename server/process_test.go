@@ -30,6 +30,7 @@ var (
 func TestMain(m *testing.M) {
 	waittest.RaiseParallelism()
 	suite.Tune()
+	suite.DropSettings()
 	before := debug.SetMemoryLimit(-1)
 	code := m.Run()
 	if left := debug.SetMemoryLimit(-1); left != before {

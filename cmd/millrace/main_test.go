@@ -14,11 +14,15 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	suite.DropSettings()
+	goleak.VerifyTestMain(m)
+}
 
 // fakes replace the server. Each prints the arguments that it was called with.
 func fakes(err error) commandSet {

@@ -25,6 +25,7 @@ type Tests struct{ M *testing.M }
 // Run runs the tests and returns the exit code. With -race, a data race in any child process fails the run, even if the process was
 // killed afterwards.
 func (tests Tests) Run() int {
+	suite.DropSettings()
 	dir, err := os.MkdirTemp("", "millrace")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
