@@ -6,10 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -49,7 +46,6 @@ func apiCases() []*testCase {
 		add("append", mode, "Append over one gRPC connection", (*job).appendCalls, 0.333, peers...)
 		add("stream", mode, "AppendStream over one gRPC connection", (*job).appendStream, 1, peers[:min(1, len(peers))]...)
 	}
-	add("http", always, "POST of entries over plain HTTP", (*job).post, 0)
 	return all
 }
 
@@ -183,29 +179,6 @@ func (j *job) appendStream(each int) (time.Duration, error) {
 				return errors.New(answer.Failure.Message)
 			}
 			<-window
-		}
-		return nil
-	})
-}
-
-// post appends over HTTP, with one connection per client.
-func (j *job) post(each int) (time.Duration, error) {
-	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: inFlight}}
-	defer client.CloseIdleConnections()
-	address := fmt.Sprintf("http://%s/v1/streams/%s/entries", j.api, j.key)
-	return loadgen.Concurrently(inFlight, func(int) error {
-		for range each {
-			answer, err := client.Post(address, "application/json", strings.NewReader(`{"f": "`+payload+`"}`))
-			if err != nil {
-				return err
-			}
-			text, err := io.ReadAll(answer.Body)
-			if err != nil {
-				return err
-			}
-			if answer.StatusCode != http.StatusOK {
-				return fmt.Errorf("%s: %s", answer.Status, text)
-			}
 		}
 		return nil
 	})

@@ -46,7 +46,6 @@ func cases() []*testCase {
 	all = append(all, apiCases()...)
 	all = append(all, tokenCase())
 	all = append(all, workerCases()...)
-	all = append(all, followCases()...)
 	all = append(all, spreadCases()...)
 	all = append(all, groupCostCases()...)
 	all = append(all, scaleCases()...)

@@ -37,10 +37,6 @@ func coldSpeedCases() []*testCase {
 	}, {
 		name: "cost/queue", title: "the same in a stream that drops acknowledged entries", fresh: true,
 		measure: func(j *job) ([]float64, error) { return keepUp(j, false) }, metrics: []metric{rate("", 0.95)},
-	}, {
-		name: "cost/capped", title: "200,000 pipelined XADD MAXLEN 40 of 1 KB to 10,000 full streams", fresh: true, rounds: 3,
-		measure: cappedStreams,
-		metrics: []metric{{name: "CPU", unit: "s", lower: true}, {name: "CPU with stream-memory 32mb", unit: "s", lower: true}},
 	}}
 	for _, v := range []struct {
 		name  string
@@ -126,32 +122,6 @@ func keepUp(j *job, retain bool) ([]float64, error) {
 		return nil
 	})
 	return []float64{float64(consumers*batches*batch) / took.Seconds()}, err
-}
-
-// cappedStreams runs cost/capped. The release keeps its defaults, as the baseline for both metrics.
-func cappedStreams(j *job) (seconds []float64, _ error) {
-	c, err := load.Dial(j.addr)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	streams := j.scaled(10_000)
-	add := func(each int) error {
-		return c.Pipeline(each*streams, 1000, func(i int) []byte {
-			return load.Command("XADD", streamKey(i%streams), "MAXLEN", "40", "*", "f", randomValue())
-		})
-	}
-	for _, budget := range []string{"auto", "32mb"} {
-		err := errors.Join(j.setOwn("stream-memory", budget), add(80))
-		before, failed := j.cpuTime()
-		err = errors.Join(err, failed, add(20))
-		after, failed := j.cpuTime()
-		if err := errors.Join(err, failed); err != nil {
-			return nil, err
-		}
-		seconds = append(seconds, after-before)
-	}
-	return seconds, j.expectInt(40, "XLEN", streamKey(0))
 }
 
 // replay runs a cost/replay/... case on a stream of n entries.

@@ -17,7 +17,7 @@ import (
 
 const manyShards = 256
 
-// topicCost measures the CPU time of all nodes, for a topic with 256 shards or for its baseline.
+// topicCost measures the CPU time of a node, for a topic with 256 shards or for its baseline.
 type topicCost struct {
 	*job
 	baseline bool
@@ -49,44 +49,20 @@ func topicCostCases() (all []*testCase) {
 				}
 				return againstBaseline(func(j *job, baseline bool) (float64, error) { return c.measure(topicCost{j, baseline}) })(j)
 			},
-		}, &testCase{
-			name: "shards/cluster/" + c.name, title: c.title + "; 3 nodes with 8 partitions", mode: always, rounds: 3,
-			metrics: []metric{{unit: "x", lower: true}, {name: "baseline", unit: c.unit}},
-			measure: againstBaseline(func(j *job, baseline bool) (result float64, err error) {
-				_, err = withCluster(j, 3, 8, func(s *spread) (_ []float64, err error) {
-					s.awaitBalancedLeaders()
-					result, err = c.measure(topicCost{s.job, baseline})
-					return nil, err
-				})
-				return result, err
-			}),
 		})
 	}
 	return all
 }
 
-func (j topicCost) nodes() []*server {
-	if len(j.members) > 1 {
-		return j.members
-	}
-	return []*server{j.server}
+// cpuMs returns the CPU time that the node uses during work.
+func (j topicCost) cpuMs(work func() error) (float64, error) {
+	before, err := j.cpuTime()
+	workErr := work()
+	after, afterErr := j.cpuTime()
+	return 1000 * (after - before), errors.Join(err, workErr, afterErr)
 }
 
-// cpuMs returns the CPU time that all nodes use during work.
-func (j topicCost) cpuMs(work func() error) (ms float64, err error) {
-	add := func(sign float64) {
-		for _, node := range j.nodes() {
-			seconds, failed := node.cpuTime()
-			ms, err = ms+sign*1000*seconds, errors.Join(err, failed)
-		}
-	}
-	add(-1)
-	err = errors.Join(err, work())
-	add(1)
-	return ms, err
-}
-
-// cpuPercent returns the share of a core that all nodes use in a period after a warm-up.
+// cpuPercent returns the share of a core that the node uses in a period after a warm-up.
 func (j topicCost) cpuPercent(warmUp, period time.Duration) (float64, error) {
 	time.Sleep(j.scaledDuration(warmUp))
 	period = j.scaledDuration(period)
@@ -108,19 +84,15 @@ func (j topicCost) createGroup(key, name string, settings ...string) error {
 	return errors.Join(err, failed)
 }
 
-// beside creates the queue, and calls measure while n clients run, on all nodes.
+// beside creates the queue, and calls measure while n clients run.
 func (j topicCost) beside(n int, settings []string, client func(int, *load.Conn) error, measure func() (float64, error)) (_ float64, err error) {
 	if !j.baseline {
 		err = j.createTopic(j.key, manyShards)
 	}
-	var addrs []string
-	for _, node := range j.nodes() {
-		addrs = append(addrs, node.addr)
-	}
 	if err := errors.Join(err, j.createGroup(j.key, group, append(settings, "ACKWAIT", "30000")...)); err != nil {
 		return 0, err
 	}
-	conns, err := load.DialSpread(addrs, n)
+	conns, err := load.DialMany(j.addr, n)
 	if err != nil {
 		return 0, err
 	}

@@ -23,15 +23,7 @@ func waiterCases() []*testCase {
 			mode: always, peers: []kind{redis}, rounds: 3,
 			metrics: []metric{{unit: "entries/s", goal: 3.0}},
 			measure: func(j *job) ([]float64, error) {
-				return j.deliver(j.scaled(waiters), j.scaled(40_000), func(int) string { return group })
-			},
-		},
-		{
-			name: "waiters/many-groups", title: "10,000 connections blocked in XREADGROUP in 10,000 groups on one stream, fsync always",
-			mode: always, peers: []kind{redis}, rounds: 3,
-			metrics: []metric{{unit: "deliveries/s"}},
-			measure: func(j *job) ([]float64, error) {
-				return j.deliver(j.scaled(waiters), 10, func(i int) string { return group + strconv.Itoa(i) })
+				return j.deliver(j.scaled(waiters), j.scaled(40_000))
 			},
 		},
 	}
@@ -47,28 +39,23 @@ func raiseFileLimit() error {
 	return syscall.Setrlimit(syscall.RLIMIT_NOFILE, &l)
 }
 
-// deliver blocks n connections, each as a consumer of the group that groupOf returns for it, and
-// produces entries. It counts every delivery.
-func (j *job) deliver(n, entries int, groupOf func(int) string) ([]float64, error) {
-	groups := make(map[string]bool)
-	for i := range n {
-		groups[groupOf(i)] = true
-	}
-	if err := j.createGroups(groups); err != nil {
+// deliver blocks n connections as consumers of one group, and produces entries. It counts every delivery.
+func (j *job) deliver(n, entries int) ([]float64, error) {
+	if _, err := j.do("XGROUP", "CREATE", j.key, group, "0", "MKSTREAM"); err != nil {
 		return nil, err
 	}
 	conns, err := load.DialMany(j.addr, n)
 	if err != nil {
 		return nil, err
 	}
-	want := int64(entries * len(groups))
+	want := int64(entries)
 	var delivered atomic.Int64
 	done := make(chan struct{})
 	var failed error
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		_, failed = load.Each(conns, func(i int, c *load.Conn) error {
-			return j.waitRepeatedly(c, groupOf(i), i, &delivered, want, done)
+			return j.waitRepeatedly(c, group, i, &delivered, want, done)
 		})
 	})
 	if err := j.awaitBlocked(n); err != nil {
@@ -88,22 +75,10 @@ func (j *job) deliver(n, entries int, groupOf func(int) string) ([]float64, erro
 	took := time.Since(started)
 	load.CloseAll(conns) // terminates the clients, which are blocked again
 	wg.Wait()
-	for g := range groups {
-		if err := j.expectPending(entries, j.key, g); err != nil {
-			return nil, err
-		}
-		break // one group is enough, as all of them got the same entries
+	if err := j.expectPending(entries, j.key, group); err != nil {
+		return nil, err
 	}
 	return []float64{float64(want) / took.Seconds()}, j.expectInt(entries, "XLEN", j.key)
-}
-
-func (j *job) createGroups(groups map[string]bool) error {
-	for g := range groups {
-		if _, err := j.do("XGROUP", "CREATE", j.key, g, "0", "MKSTREAM"); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (j *job) produce(entries int) error {
