@@ -156,6 +156,9 @@ always free memory in the background.
 A blocked XREAD can get the entries of several XADDs in one reply. If a script adds the data for a blocked pop or XREADGROUP, the next script of its pipeline can take it first.
 [Pipelines](../reference/pipelines.md#ordering) has the ordering rules.
 
+In a cluster, blocked clients are served in order of arrival only within each node. A list with BLPOP is therefore an unfair mutex: the clients of one node
+can take it repeatedly while those of another wait.
+
 ## Users
 
 ACL rules work as in Redis. [Users](../run/security.md#users) are replicated to all nodes and persist without ACL SAVE. Valkey's
@@ -196,7 +199,7 @@ This section applies only with more than one [partition](../run/partitions.md). 
 
 Commands that flush, swap or change functions run one at a time, and need every partition to accept writes. One that waits 10 seconds for its turn fails
 with TRYAGAIN. A flush or swap delays all other commands by about four commits, or by 3 seconds if its node crashes. After that, a partition that has not
-learned the outcome rejects writes with TRYAGAIN. Below [level 7](../reference/levels.md#level-7), a failure can leave only some partitions changed.
+learned the outcome rejects writes with TRYAGAIN.
 
 If a partition fails during such a command, or during DEL or UNLINK, and others may have changed, the reply is UNCERTAIN.
 
@@ -219,6 +222,23 @@ const pageOwnIntroduction = `# Millrace-specific commands
 
 Millrace adds commands for work queues and administration. Send them with your Redis client's method for raw commands. The examples show replies
 as JSON, with ` + "`...`" + ` for omitted parts. ` + "`COMMAND DOCS XQ.SET`" + ` also shows a command's time complexity.
+
+## Commands by task
+
+TASKS
+
+## Easily confused words
+
+| word | where | meaning |
+|---|---|---|
+| waiting | the state in XQ.JOB and XQ.JOBS | The group has yet to deliver the job. XQ.INFO calls most of these jobs ` + "`lag`" + ` |
+| | the field of XQ.INFO | A redriven job that ORDERBY still blocks |
+| | counts of jobs in the libraries | Jobs that are ready to run, including retries that are due |
+| compact | the setting COMPACTBY | [Keep the latest entry for each key](../build/compaction.md), continuously |
+| | MILLRACE COMPACT | [Erase deleted entries from the disks](../run/erase.md), once |
+| cancel | XQ.ABORT | Cancel a job that is in the stream, by its ID |
+| | XQ.CANCEL | Cancel a scheduled entry, by its name |
+| | MILLRACE CANCEL | Stop a split or merge of partitions |
 
 ## Work queues
 
@@ -286,7 +306,7 @@ func pageOwn(t *testing.T, table *commands.Table) string {
 		}
 	}
 	var b strings.Builder
-	b.WriteString(pageMark + pageOwnIntroduction)
+	b.WriteString(pageMark + strings.Replace(pageOwnIntroduction, "TASKS\n", pageTasks(t, table), 1))
 	for _, c := range ofGroup(table, "queue") {
 		pageCommand(&b, c, examples)
 	}

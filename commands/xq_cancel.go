@@ -10,7 +10,7 @@ import (
 // XQ.CANCEL key name [name ...]: removes entries that are scheduled.
 var xqCancel = Command{
 	Name: "xq.cancel", Syntax: "XQ.CANCEL key name [name ...]",
-	Summary: "Cancels scheduled entries and returns the number canceled. Entries already added to the stream are not counted.",
+	Summary: "Cancels scheduled entries and returns the number cancelled. Entries already added to the stream are not counted.",
 	Since:   "0.2.0", Group: "queue", Complexity: "O(log N) for each name, with N the number of the stream's scheduled entries.",
 	Level:     2,
 	Arguments: []Argument{KeyArgument, {Name: "name", Type: "string", Multiple: true}},

@@ -24,7 +24,7 @@ var shutdown = Command{
 	History:   [][2]string{{"7.0.0", "Added the `NOW`, `FORCE` and `ABORT` modifiers."}},
 	Arity:     -1, Flags: Admin | NoScript | Loading | Stale | NoMulti | AllowBusy, Categories: CatAdmin | CatSlow | CatDangerous,
 
-	Differences: "Takes a snapshot only with SAVE, because all data is in the log. A shutdown cannot be canceled: ABORT returns an error.",
+	Differences: "Takes a snapshot only with SAVE, because all data is in the log. A shutdown cannot be cancelled: ABORT returns an error.",
 	Class:       Barrier,
 	Serve: func(c *ServeCall) error {
 		o, err := parseShutdown(c.Args[1:])
