@@ -2,11 +2,13 @@ package packs_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"slices"
 	"syscall"
 	"testing"
@@ -271,6 +273,28 @@ func TestSweptPackCanBeReadByThoseThatHaveIt(t *testing.T) {
 	_, _, want := pack(1, 1000)
 	if got, err := swept[0].Entries(); !bytes.Equal(got, want) || has(s, 1000, 1) == nil || has(s, 1000, 3) != nil {
 		t.Errorf("%v, %+v", err, s.Stats())
+	}
+}
+
+func TestUnlinkedFileIsFreedOnlyWhenUnreachable(t *testing.T) {
+	s := open(t, newMem(t))
+	swept, err := write(s, 1000, 1)
+	must.OK(t, err)
+	_, err = s.Sweep(nil, func(packs.Key) bool { return false })
+	must.OK(t, err)
+	runtime.GC()
+	if s.FreeUnreachable(t.Context()) != 0 {
+		t.Error("a file was freed that can still be read")
+	}
+	runtime.KeepAlive(swept)
+	runtime.GC()
+	stopping, stop := context.WithCancel(t.Context())
+	stop()
+	if s.FreeUnreachable(stopping) != 0 {
+		t.Error("freeing delays a shutdown")
+	}
+	if n := s.FreeUnreachable(t.Context()); n != 1 {
+		t.Errorf("%d files were freed, want 1", n)
 	}
 }
 

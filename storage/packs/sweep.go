@@ -2,6 +2,7 @@ package packs
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"os"
 	"slices"
@@ -153,8 +154,8 @@ func (s *Store) Unlinked() (total uint64, left int) {
 	return s.unlinked, len(s.removals)
 }
 
-// FreeUnreachable frees the unlinked files that nothing can read any more, and returns their number.
-func (s *Store) FreeUnreachable() int {
+// FreeUnreachable frees the unlinked files that nothing can read any more, until ctx ends. It returns their number.
+func (s *Store) FreeUnreachable(ctx context.Context) (freed int) {
 	s.mu.Lock()
 	var numbers []uint64
 	for number, r := range s.removals {
@@ -163,10 +164,10 @@ func (s *Store) FreeUnreachable() int {
 		}
 	}
 	s.mu.Unlock()
-	for _, number := range numbers {
-		s.free(number)
+	for ; freed < len(numbers) && ctx.Err() == nil; freed++ {
+		s.free(numbers[freed])
 	}
-	return len(numbers)
+	return freed
 }
 
 func (s *Store) free(number uint64) {

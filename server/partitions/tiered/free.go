@@ -28,7 +28,7 @@ func (s *Store) freeUnlinked(ctx context.Context) {
 			collected = total
 			runtime.GC()
 		}
-		if s.files.FreeUnreachable() > 0 {
+		if s.files.FreeUnreachable(ctx) > 0 {
 			s.swept.Notify() // there is space for further copies
 			continue
 		}

@@ -71,7 +71,7 @@ func (s *Store) replaceFiles(ctx context.Context, purge *packs.Purge) error {
 			return fmt.Errorf("cannot copy %s: the disk is nearly full, or the file is damaged", path)
 		}
 		runtime.GC() // an operator waits, and the next copy may need the space
-		s.files.FreeUnreachable()
+		s.files.FreeUnreachable(ctx)
 		s.unlinked.Notify()
 	}
 	return nil
@@ -97,7 +97,7 @@ func (p *Packer) erase(ctx context.Context, purge *packs.Purge) error {
 		if !p.oldViews.inUse() {
 			purge.Erase()
 		}
-		p.store.files.FreeUnreachable()
+		p.store.files.FreeUnreachable(ctx)
 		path, err := purge.InUse()
 		switch {
 		case path == "" || err != nil:
