@@ -48,7 +48,7 @@ func rulesBudget(level uint32, length StepLength, among int) int {
 	if level < feature.BoundedSteps {
 		return 2 * groups.StepBudget / among
 	}
-	divisors := [...]int{LongSteps: 1, NormalSteps: 2, ShortSteps: 8}
+	divisors := [...]int{LongSteps: 1, NormalSteps: 2, ShortSteps: 16}
 	return groups.StepBudget / divisors[length] / among
 }
 

@@ -314,7 +314,7 @@ func (tw *coldTwins) compare(c coldCase, mode string) {
 	const page = 4096 // the logs differ in length, so one write may cross a boundary more
 	steps := int64(0)
 	if slices.ContainsFunc(slices.Concat(c.commands...), func(arg string) bool { return strings.HasSuffix(arg, "BY") }) {
-		steps = 1 + tw.cold.packs().Bytes/120_000 // while clients write, sorting a backlog reads about 120 KB per log entry, so that it never stalls the partition
+		steps = 1 + tw.cold.packs().Bytes/60_000 // while clients write, sorting a backlog reads about 60 KB per log entry, so that it never stalls the partition
 	}
 	if cold.syncs > warm.syncs+steps || cold.written > warm.written+(1+steps)*page {
 		t.Errorf("%d syncs and %d bytes written, but %d and %d in memory", cold.syncs, cold.written, warm.syncs, warm.written)

@@ -41,6 +41,8 @@ type traits struct {
 	lead uint64
 	// frees is set if the job frees memory or disk space, at the latest by finishing.
 	frees bool
+	// logs is set if each step also costs a write of the log, which the job does not measure.
+	logs bool
 	// minRest is for steps whose cost appears only later, in the log's syncs. It also applies while Idle.
 	minRest time.Duration
 	// maxStep, unless 0, is the most that a step is charged. A longer one has waited for another resource.
@@ -61,7 +63,7 @@ var jobs = [numJobs]traits{
 	Freeing:        {name: "freeing", uses: disk, lead: 4, frees: true, minRest: 5 * time.Millisecond},
 	Repairs:        {name: "repairs"},
 	Scrubbing:      {name: "scrubbing"},
-	Backlogs:       {name: "backlogs", uses: apply},
+	Backlogs:       {name: "backlogs", uses: apply, logs: true},
 	Rewriting:      {name: "rewriting", uses: apply, lead: 1, frees: true},
 	Migration:      {name: "migration", uses: apply},
 	LongReads:      {name: "long-reads", uses: apply, maxStep: time.Millisecond},

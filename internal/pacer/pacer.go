@@ -78,7 +78,9 @@ func (p *Pacer) Step(job Job, took time.Duration) time.Duration {
 		return 0
 	}
 	rest := max(p.charge(&jobs[job], took), jobs[job].minRest)
-	p.rested[job].Add(int64(rest))
+	if took > 0 { // otherwise the job has only asked
+		p.rested[job].Add(int64(rest))
+	}
 	return rest
 }
 
@@ -91,6 +93,9 @@ func (p *Pacer) charge(job *traits, took time.Duration) time.Duration {
 	}
 	if job.maxStep > 0 {
 		took = min(took, job.maxStep)
+	}
+	if job.logs && took > 0 && log.Writes > 0 {
+		took += log.Took / time.Duration(log.Writes)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

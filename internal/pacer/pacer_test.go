@@ -83,11 +83,12 @@ func TestShares(t *testing.T) {
 		{"one job on the disk", nil, jobs{pacer.Snapshots}, []float64{0.5}},
 		{"two divide the share", nil, jobs{pacer.Snapshots, pacer.PackWrites}, []float64{0.25, 0.25}},
 		{"a backup counts twice", nil, jobs{pacer.Backups}, []float64{0.25}},
-		{"the shares are independent", nil, jobs{pacer.Snapshots, pacer.Backlogs}, []float64{0.5, 0.25}},
+		{"the shares are independent", nil, jobs{pacer.Snapshots, pacer.Migration}, []float64{0.5, 0.25}},
+		{"a logged step also costs a sync", func(n *node) { n.sync = 2 * ms }, jobs{pacer.Backlogs}, []float64{0.14}},
 		{"urgent jobs use no share", nil, jobs{pacer.Repairs, pacer.Timers, pacer.Snapshots}, []float64{1, 1, 0.5}},
 		{"without clients", idle, jobs{pacer.Snapshots, pacer.Backups, pacer.Backlogs}, []float64{1, 1, 1}},
-		{"slow syncs", slowSyncs, jobs{pacer.Snapshots, pacer.Backlogs}, []float64{0.125, 0.25}},
-		{"scarcity", func(n *node) { n.scarce = true }, jobs{pacer.Backups, pacer.Rewriting, pacer.Backlogs}, []float64{1, 1, 0.25}},
+		{"slow syncs", slowSyncs, jobs{pacer.Snapshots, pacer.Migration}, []float64{0.125, 0.25}},
+		{"scarcity", func(n *node) { n.scarce = true }, jobs{pacer.Backups, pacer.Rewriting, pacer.Migration}, []float64{1, 1, 0.25}},
 		{"a snapshot after a loss", func(n *node) { n.Hurry(pacer.Snapshots) }, jobs{pacer.Snapshots}, []float64{1}},
 		{"after the hurry", func(n *node) { n.Hurry(pacer.Snapshots)() }, jobs{pacer.Snapshots}, []float64{0.5}},
 		{"a snapshot keeps its lead", func(n *node) { n.bytes = 12 << 10 }, jobs{pacer.Snapshots}, []float64{0.75}},
@@ -170,9 +171,9 @@ func TestGarbageCollectionsAreRareUnlessSpaceIsScarce(t *testing.T) {
 
 func TestUsageHasTheTimesOfEachJob(t *testing.T) {
 	n := newNode()
-	n.Step(pacer.Backlogs, ms)
-	n.Count(pacer.Backlogs, ms)
-	if got, want := n.Usage()[pacer.Backlogs], (pacer.Usage{Job: pacer.Backlogs, Worked: 2 * ms, Rested: 3 * ms}); got != want {
+	n.Step(pacer.Migration, ms)
+	n.Count(pacer.Migration, ms)
+	if got, want := n.Usage()[pacer.Migration], (pacer.Usage{Job: pacer.Migration, Worked: 2 * ms, Rested: 3 * ms}); got != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
