@@ -84,19 +84,25 @@ func (o *operator) rebuildFromArchive() {
 	if list := o.lost(); list.Entries > 0 && firstStep(list.Copies) != demoteStep {
 		o.t.Errorf("drop-lost does not name the copies: %+v", list)
 	}
-	o.run("MILLRACE DEMOTE")
+	o.changeRole("MILLRACE DEMOTE", demoteAgain)
 	o.promote()
 	o.wantAllReadable("promote")
 }
 
-// promoteAgain matches the errors after which the manual says to repeat the command.
-var promoteAgain = regexp.MustCompile("repairing damaged cold entries|a role change is in progress")
+// The errors after which the manual, or the error itself, says to repeat the command. The archive is
+// behind until its writer has started, as just after a promotion.
+var (
+	promoteAgain = regexp.MustCompile("repairing damaged cold entries|a role change is in progress")
+	demoteAgain  = regexp.MustCompile("the archive is behind: try again")
+)
 
-func (s *site) promote() {
-	s.await("the node is promoted", func() bool {
-		failure, failed := s.Do(s.t, "MILLRACE PROMOTE").(resptest.Error)
-		if failed && !promoteAgain.MatchString(failure.Error()) {
-			s.t.Fatalf("promote: %v", failure)
+func (s *site) promote() { s.changeRole("MILLRACE PROMOTE", promoteAgain) }
+
+func (s *site) changeRole(command string, again *regexp.Regexp) {
+	s.await(command+" succeeds", func() bool {
+		failure, failed := s.Do(s.t, command).(resptest.Error)
+		if failed && !again.MatchString(failure.Error()) {
+			s.t.Fatalf("%s: %v", command, failure)
 		}
 		return !failed
 	})
