@@ -23,7 +23,7 @@ var xqJob = Parsed(Command{
 		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it, with a null `revision`. " +
 		"A job that another group has received is then `scheduled`, and has an `id`. " +
 		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
-		"(0 for none), and in MULTI and scripts, it returns the current state. See [Job status and results](jobs.md).",
+		"(0 for none), and in MULTI and scripts, it returns the current state. See the [job status reference](jobs.md).",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
 	Level:   feature.JobRecords,
 	History: [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}},
