@@ -94,8 +94,7 @@ func (f *grayFailure) run(w *world) []string {
 	time.Sleep(time.Until(began.Add(max(f.lasts, *faultFor))))
 	var found []string
 	for group, count := range w.leaderChanges() {
-		// A partition that an automatic split creates meanwhile changes its leader for placement.
-		if changes := count - before[group]; changes > f.changes && before[group] > 0 {
+		if changes := count - before[group]; changes > f.changes {
 			found = append(found, fmt.Sprintf("the leader of %s has changed %d times", group, changes))
 		}
 	}

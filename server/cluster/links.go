@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/replication/mesh"
+	"github.com/millrace-io/millrace/server/cluster/fitness"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 )
@@ -178,6 +179,17 @@ func (ls *Links) Reachable() (nodes []uint64) {
 		}
 	}
 	return nodes
+}
+
+// HasInterrupted reports whether a link between two running nodes is broken or flapping, or on probation
+// for that. A slow link does not count, because distance makes some slow forever.
+func (ls *Links) HasInterrupted() bool {
+	for _, l := range ls.c.Monitor.Assessment().Links {
+		if l.OnProbation && l.Condition != fitness.Slow && l.Condition != fitness.Down {
+			return true
+		}
+	}
+	return false
 }
 
 // UpNodes returns this node, and the others that work; see Monitor.Works.

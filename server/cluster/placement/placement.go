@@ -53,7 +53,7 @@ type Cluster struct {
 	Partitions []Partition // sorted by number
 	Replicas   int         // the replication factor; 0 means all nodes
 	Splits     bool        // automatic splits are enabled
-	Waits      bool        // only rule 1 applies, because slots are migrating or nodes have just come up
+	Waits      bool        // only rule 1 applies, because slots are migrating, nodes have just come up, or a link is unreliable
 }
 
 // Kind is the type of an operation.

@@ -109,6 +109,8 @@ func (w *world) Topology() *commands.Topology {
 
 func (w *world) State() *meta.State                                 { return w.state.Load() }
 func (w *world) Replica(id replication.PartitionID) reshard.Replica { return w.replicas[id] }
+func (*world) HasInterrupted() bool                                 { return false }
+
 func (w *world) UpNodes() []uint64 {
 	if w.down.Load() {
 		return []uint64{1}

@@ -132,7 +132,8 @@ func (re *rebalancer) words(ctx context.Context, state *meta.State, o placement.
 // cluster returns the input for the placement rules.
 func (re *rebalancer) cluster(state *meta.State, polled *cluster.Status) *placement.Cluster {
 	settings := re.Live.Config()
-	c := &placement.Cluster{Replicas: settings.ReplicasIn(re.Meta.Spreads()), Splits: settings.AutoPartitions, Waits: len(state.Migrations()) > 0}
+	c := &placement.Cluster{Replicas: settings.ReplicasIn(re.Meta.Spreads()), Splits: settings.AutoPartitions}
+	c.Waits = len(state.Migrations()) > 0 || re.Links.HasInterrupted()
 	for _, n := range polled.Nodes {
 		node := placement.Node{
 			ID: n.ID, Zone: n.Load.Zone, Up: n.Answered && n.Phase != meta.Joining, Leaving: n.Phase == meta.Leaving,

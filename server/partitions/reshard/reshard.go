@@ -67,6 +67,8 @@ type Meta interface {
 // Links reports which nodes are reachable.
 type Links interface {
 	UpNodes() []uint64
+	// HasInterrupted reports whether a link between two running nodes is broken, or has been recently.
+	HasInterrupted() bool
 }
 
 // Observer reports the state of the other nodes' replicas.
