@@ -17,7 +17,7 @@ var ownTasks = []struct{ task, names string }{
 	{"Cancel or retry jobs, and redrive dead letters", "XQ.ABORT XQ.RETRY XQ.REDRIVE"},
 	{"Pause a group", "XQ.PAUSE XQ.RESUME"},
 	{"Schedule entries", "XQ.SCHEDULE XQ.SCHEDULED XQ.CANCEL"},
-	{"Look up and count entries, and detect a trim", "XQ.LATEST XQ.RANGE COUNT XQ.TRIMMED"},
+	{"Look up and count entries, and detect the trim of a topic", "XQ.LATEST XQ.RANGE COUNT XQ.TRIMMED"},
 	{"Create and inspect a topic", "XQ.TOPIC XQ.SHARDS XQ.LAYOUT"},
 	{"Import data", "XQ.APPEND XQ.RESTORE MOVE MOVES MOVEREPORT"},
 	{"Monitor", "OVERVIEW NODES CLIENTS SETTINGS HISTORY MARK STREAMS STREAM STREAMHISTORY"},

@@ -231,7 +231,7 @@ TASKS
 
 | word | where | meaning |
 |---|---|---|
-| waiting | the state in XQ.JOB and XQ.JOBS | The group has yet to deliver the job. XQ.INFO calls most of these jobs ` + "`lag`" + ` |
+| waiting | the state in XQ.JOB and XQ.JOBS | The group has yet to deliver the job. XQ.INFO counts it as ` + "`lag`" + `, or as ` + "`pending`" + ` after a redrive |
 | | the field of XQ.INFO | A redriven job that ORDERBY still blocks |
 | | counts of jobs in the libraries | Jobs that are ready to run, including retries that are due |
 | compact | the setting COMPACTBY | [Keep the latest entry for each key](../build/compaction.md), continuously |

@@ -126,6 +126,20 @@ func TestCopyOfACompactedStreamEndsWithItsKeysAndValues(t *testing.T) {
 	}
 }
 
+// The ID has the form of those that the library generates, which are otherwise taken to be unique.
+func TestCopyGetsAChangeThatRepeatsAnEarlierOne(t *testing.T) {
+	f := newPriceFeed(t, "XGROUP CREATE prices bridge.r 0 MKSTREAM", compactPrices)
+	defer f.copyWith("")()
+	for _, value := range []string{"on", "off", "on"} {
+		f.do("XADD prices * id ABCDEFGHJKMNPQRSTVWXYZ2345 sku 1 data " + value)
+	}
+	f.do("XADD prices * sku 1 data last")
+	waittest.Until(t, "the last change is copied", func() bool { return f.latest("copy", 1)["data"] == "last" })
+	if n := f.XLen(t.Context(), "copy").Val(); n != 4 {
+		t.Errorf("%d of 4 changes were copied", n)
+	}
+}
+
 func TestNewRouteIsToldOfCompactedDeletions(t *testing.T) {
 	const warning = "feed-deletions-missed"
 	f := newPriceFeed(t, "XADD prices * sku 1", compactPrices+" COMPACTAFTER 0")

@@ -93,13 +93,16 @@ func (e *entry) message(topic string) messaging.Message {
 	// Entries do not record which program wrote them. An ID that a Producer did not generate may be another program's field, such as
 	// an order number, and need not be unique, so Origin is set.
 	if m.Origin == "" && !messaging.IsGeneratedID(m.ID) {
-		m.Origin = e.id + "/" + topic
+		m.Origin = e.origin(topic)
 	}
 	if m.ID == "" {
 		m.ID = topic + "/" + e.id
 	}
 	return m
 }
+
+// origin returns the entry's position, for Message.Origin.
+func (e *entry) origin(topic string) string { return e.id + "/" + topic }
 
 // last returns the index of the last field with the given name, or -1.
 func (e *entry) last(name string) int {

@@ -31,8 +31,12 @@ func textIn(settings []string, option string) string {
 	return values[0]
 }
 
-// expose makes the entry's key the default for Message.Key, and its tombstone field a header.
+// expose makes the entry's key the default for Message.Key, and its tombstone field a header. It also sets
+// Origin: a change that repeats an earlier one of its key is no duplicate, whatever its ID.
 func (c compaction) expose(m *messaging.Message, e *entry) {
+	if c.key != "" && m.Origin == "" {
+		m.Origin = e.origin(m.Topic)
+	}
 	if key, ok := e.first(c.key); ok && m.Key == "" {
 		m.Key = key
 	}
