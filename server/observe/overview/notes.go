@@ -53,6 +53,9 @@ func upgradeGains(n *Node) string {
 	case n.Level < feature.JobNames:
 		return "unique jobs and compaction are available, a delayed job can be found and cancelled by its name after it is due, " +
 			"queues work around damaged entries, and flushes are atomic across partitions. The upgrade prevents a rollback: take a backup first."
+	case n.Level < feature.Newest:
+		return "the fixes and features of level " + display.Number(int64(feature.Newest)) + " apply, which the manual lists under feature levels. " +
+			"The upgrade prevents a rollback: take a backup first."
 	}
 	return ""
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -16,7 +17,8 @@ func TestNotesAreNotWarnings(t *testing.T) {
 		warnings []stats.GroupWarning
 		want     string
 	}{
-		"current level":           {node: overview.Node{Level: 7}},
+		"current level":           {node: overview.Node{Level: feature.Newest}},
+		"any lower level":         {node: overview.Node{Level: feature.Newest - 1}, want: "millrace cluster upgrade"},
 		"previous level":          {node: overview.Node{Level: 6}, want: "cancelled by its name"},
 		"limit on keys":           {warnings: []stats.GroupWarning{{Stream: "s", TrimsKeys: "MAXAGE"}}, want: "compacted stream s has MAXAGE"},
 		"unknown level":           {},
