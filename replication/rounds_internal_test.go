@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// RoundMembers returns the rounds of a node that has just had many writes.
-func RoundMembers(n int) (*Rounds, []*RoundMember) {
+// roundMembers returns the rounds of a node that has just had many writes.
+func roundMembers(n int) (*Rounds, []*RoundMember) {
 	r := NewRounds()
 	r.busyLocked(10_000)
 	members := make([]*RoundMember, n)
@@ -35,7 +35,7 @@ func wantWoken(t *testing.T, members []*RoundMember, pattern string) {
 
 func TestLoneClientNeverWaitsForARound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := RoundMembers(2)
+		r, members := roundMembers(2)
 		for i := range 6 {
 			members[i%2].Join(1)
 			r.Start()
@@ -48,7 +48,7 @@ func TestLoneClientNeverWaitsForARound(t *testing.T) {
 
 func TestRoundCollectsTheClientsOfThePreviousOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := RoundMembers(3)
+		r, members := roundMembers(3)
 		members[0].Join(10)
 		members[1].Join(10)
 		r.Start()
@@ -69,7 +69,7 @@ func TestRoundCollectsTheClientsOfThePreviousOne(t *testing.T) {
 
 func TestRoundWaitsOnlyBrieflyForClientsThatHaveLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := RoundMembers(2)
+		r, members := roundMembers(2)
 		members[0].Join(10)
 		r.Start()
 		wantWoken(t, members, "x.")
@@ -86,7 +86,7 @@ func TestRoundWaitsOnlyBrieflyForClientsThatHaveLeft(t *testing.T) {
 // A partition without a leader, or with a long script, delays the others once, although its clients keep sending.
 func TestStuckPartitionDelaysOneRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := RoundMembers(2)
+		r, members := roundMembers(2)
 		stuck, healthy := members[0], members[1]
 		stuck.Join(1)
 		r.Start()
@@ -118,7 +118,7 @@ func TestStuckPartitionDelaysOneRound(t *testing.T) {
 
 func TestFewWritesWaitForNoRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, members := RoundMembers(2)
+		r, members := roundMembers(2)
 		time.Sleep(2 * busyFor)
 		for i := range 100 {
 			members[i%2].Join(1)
