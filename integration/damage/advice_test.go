@@ -27,13 +27,16 @@ func inBubble(t *testing.T, name string, setup []string, test func(*testing.T, *
 	})
 }
 
+// fill adds cold entries and a group. With setup commands, it needs a synctest bubble.
 func (s *site) fill(setup ...string) {
 	servertest.AddEntries(s.t, s.Client, "s", 1, 200)
 	s.run("DEBUG PACK ALL")
 	servertest.AddEntries(s.t, s.Client, "s", 201, 600)
 	s.run("DEBUG PACK ALL", "XGROUP CREATE s g 0")
 	s.run(setup...)
-	synctest.Wait() // or the log after the snapshots could have maintenance that reads the packs
+	if len(setup) > 0 {
+		synctest.Wait() // or the log after the snapshots could have maintenance that reads the packs
+	}
 	s.run("SAVE", "SET k v", "SAVE")
 }
 
