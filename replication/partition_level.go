@@ -18,7 +18,8 @@ func (p *Partition) Raise(to uint32) error {
 	if p.Solo != nil || p.Level() >= to || !p.term.leads.Load() {
 		return nil
 	}
-	return p.leadership.proposeNothing()
+	_, err := p.leadership.proposeNothing()
+	return err
 }
 
 // haltLocked halts the replica at an entry that cannot be applied. The state stays as it was before that entry: no later entry is

@@ -34,10 +34,10 @@ func (ld *leadership) watchTerms(notify <-chan bool, stop <-chan struct{}) {
 // machine has seen.
 func (ld *leadership) beginTerm() {
 	number := ld.p.group.raft.CurrentTerm()
-	if ld.proposeNothing() != nil {
+	first, err := ld.proposeNothing() // not the applied index: a halted replica stays at an entry of an earlier term
+	if err != nil {
 		return // leadership was lost before the term began
 	}
-	applied := ld.p.Applied() // read before the check below, so that it is an entry of this term
 	servers, err := ld.p.group.servers()
 	if err != nil || ld.p.group.raft.State() != raft.Leader || ld.p.group.raft.CurrentTerm() != number {
 		return // Raft will send another notification
@@ -47,7 +47,7 @@ func (ld *leadership) beginTerm() {
 		return
 	}
 	ld.lead(number, servers)
-	ld.p.group.notifyCommit(number, applied) // reads on the followers wait for it
+	ld.p.group.notifyCommit(number, first) // reads on the followers wait for it
 }
 
 // lead begins a term in which this replica leads. It must have applied an entry of that term.

@@ -82,7 +82,7 @@ func (ld *leadership) awaitProposals() error {
 	applied := make(chan error, 1)
 	ld.p.transfer.unproven.Store(true)
 	go func() {
-		err := ld.proposeNothing()
+		_, err := ld.proposeNothing()
 		ld.p.transfer.unproven.Store(false)
 		applied <- err
 	}()
@@ -109,22 +109,26 @@ func (ld *leadership) hold(held bool) {
 	}
 }
 
-// proposeNothing logs an empty entry and waits until it is applied. An error means that this replica is not the leader. If a
-// leadership transfer is still in progress, possibly from an earlier term, proposeNothing waits for it to end.
-func (ld *leadership) proposeNothing() error {
+// proposeNothing logs an empty entry, waits until it is applied, and returns its index. An error means that this replica is not the
+// leader. If a leadership transfer is still in progress, possibly from an earlier term, proposeNothing waits for it to end.
+func (ld *leadership) proposeNothing() (index uint64, err error) {
 	for began := time.Now(); ; {
-		err := ld.p.group.await(ld.p.group.raft.ApplyLog(raft.Log{Data: entry.AppendHeader(nil, ld.p.state.level.next(), 0)}, 0))
+		proposal := ld.p.group.raft.ApplyLog(raft.Log{Data: entry.AppendHeader(nil, ld.p.state.level.next(), 0)}, 0)
+		err := ld.p.group.await(proposal)
+		if err == nil {
+			return proposal.Index(), nil
+		}
 		if !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
-			return err
+			return 0, err
 		}
 		if time.Since(began) > transferStuck {
 			err := fmt.Errorf("partition %s: %w", ld.p.ID, errStuck)
 			ld.p.Fatal(err)
-			return err
+			return 0, err
 		}
 		select {
 		case <-ld.p.stop:
-			return ErrStopped
+			return 0, ErrStopped
 		case <-time.After(transferPoll):
 		}
 	}
