@@ -44,7 +44,8 @@ class TelemetryTest(Case):
         self.assertEqual((point.explicit_bounds[0], point.explicit_bounds[-1]), (0.005, 10))
         self.assertEqual(point.attributes["messaging.system"], "millrace")
         self.assertEqual(point.attributes["messaging.operation.name"], "process")
-        self.assertEqual(point.attributes["messaging.consumer.group.name"], "workers")
+        points = by_name["messaging.process.duration"].data.data_points
+        self.assertEqual({each.attributes["messaging.consumer.group.name"] for each in points}, {"plain", "failing"})
 
     async def test_trace_is_added_only_on_request_and_not_to_recurring_jobs(self):
         await self.queue.add({"n": 1})
