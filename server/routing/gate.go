@@ -17,6 +17,7 @@ type gate struct {
 
 	mu        sync.Mutex // guards the fields below
 	paused    bool
+	drained   bool // the requests from before the pause have their replies, or are blocked
 	releasing bool // a goroutine is distributing the held requests, so later ones must still queue
 	held      []*replication.Request
 }
@@ -40,6 +41,26 @@ func (g *gate) hold(qs []*replication.Request) bool {
 	return g.closed.Load()
 }
 
+// holdBlocked holds back the requests that were blocked in a replaced route, because a partition may reject writes once the gate is
+// drained. It returns the other requests.
+func (g *gate) holdBlocked(qs []*replication.Request) []*replication.Request {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.drained {
+		return qs
+	}
+	var blocked, others []*replication.Request
+	for _, q := range qs {
+		if q.Until != nil {
+			blocked = append(blocked, q)
+		} else {
+			others = append(others, q)
+		}
+	}
+	g.held = append(blocked, g.held...)
+	return others
+}
+
 // Pause implements Broadcaster.
 func (r *slotRouter) Pause() {
 	g := &r.gate
@@ -54,6 +75,10 @@ func (r *slotRouter) Drain(ctx context.Context) {
 	if syncx.Until(ctx, 100*time.Microsecond, func() bool { return r.gate.passing.Load() == 0 }) == nil {
 		r.RunEverywhere(ctx, replication.Barrier(replication.Read, nil))
 	}
+	g := &r.gate
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.drained = g.paused
 }
 
 // Resume implements Broadcaster.
@@ -61,7 +86,7 @@ func (r *slotRouter) Resume() {
 	g := &r.gate
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.paused = false
+	g.paused, g.drained = false, false
 	if g.releasing {
 		return
 	}

@@ -211,7 +211,7 @@ func (r *slotRouter) replace(old []*route, with []Route) {
 	r.mu.Unlock()
 
 	b := &bins{router: r}
-	for _, q := range reqs {
+	for _, q := range r.gate.holdBlocked(reqs) {
 		b.add(q)
 	}
 	for _, p := range fresh {

@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -116,6 +117,35 @@ func TestUnusedRouteChangesWithoutItsPartition(t *testing.T) {
 	set(t, r, "k", "first")
 	if got := remote.values(); !slices.Equal(got, []string{"first"}) {
 		t.Errorf("the new route has received %q", got)
+	}
+}
+
+// A partition rejects writes during a flush or a swap, so a blocked command must not arrive there anew.
+func TestBlockedRequestIsReroutedAfterAPause(t *testing.T) {
+	source, target := new(noting), new(noting)
+	routes := []Route{{ID: 0, Assignment: hashslot.Assignment{Range: hashslot.All}, To: source}}
+	r := newSlotRouter(Options{Routes: func() []Route { return slices.Clone(routes) }, Flush: func() {}})
+	r.reroute()
+	set(t, r, "k", "blocked")
+	blocked := source.got[0]
+	blocked.Until = new(time.Time)
+	r.Pause()
+	expired, cancel := context.WithCancel(t.Context())
+	cancel()
+	r.Drain(expired)
+	source.got = nil
+
+	r.Returned(blocked)
+	routes = []Route{{ID: 1, Assignment: hashslot.Assignment{Range: hashslot.All, Version: 1}, To: target}}
+	r.reroute()
+	r.Returned(source.got[0])
+	r.reroute()
+	if got := target.values(); len(got) > 0 {
+		t.Fatalf("during the pause, the target received %q", got)
+	}
+	r.Resume()
+	if got := target.values(); !slices.Equal(got, []string{"blocked"}) {
+		t.Errorf("after the pause, the target received %q", got)
 	}
 }
 
