@@ -3,6 +3,7 @@ package broadcast
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,6 +16,8 @@ const (
 	maxPause = 3 * time.Second
 	// drainWithin is how long a coordinator waits for the earlier requests of a node.
 	drainWithin = time.Second
+	// resumeWithin is how long a coordinator waits for the nodes to resume if one has not confirmed the pause.
+	resumeWithin = 100 * time.Millisecond
 )
 
 // pauseRequests makes a node hold back its requests, and returns once the earlier ones have their replies.
@@ -34,19 +37,24 @@ type pause struct {
 
 // pauseAll pauses the nodes that respond.
 func (c *Coordinator) pauseAll(ctx context.Context) (resume func()) {
-	q := pauseRequest{Token: rand.Uint64()}
-	send := func() {
-		if c.peers != nil {
-			pauseRequests.All(ctx, c.peers, c.node.UpNodes(), q)
-			return
-		}
-		ctx, cancel := context.WithTimeout(ctx, drainWithin)
-		defer cancel()
-		_, _ = c.handlePause(ctx, mesh.Identity{}, q) // it never fails
+	token := rand.Uint64()
+	within := drainWithin
+	if !c.sendToAll(ctx, pauseRequest{Token: token}, within) {
+		within = resumeWithin
 	}
-	send()
-	q.Resume = true
-	return send
+	return func() { c.sendToAll(ctx, pauseRequest{Token: token, Resume: true}, within) }
+}
+
+// sendToAll reports whether all nodes have responded in time.
+func (c *Coordinator) sendToAll(ctx context.Context, q pauseRequest, within time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	if c.peers == nil {
+		_, err := c.handlePause(ctx, mesh.Identity{}, q)
+		return err == nil
+	}
+	results := pauseRequests.All(ctx, c.peers, c.node.UpNodes(), q)
+	return !slices.ContainsFunc(results, func(r rpc.Result[rpc.None]) bool { return r.Err != nil })
 }
 
 func (c *Coordinator) handlePause(ctx context.Context, _ mesh.Identity, q pauseRequest) (rpc.None, error) {

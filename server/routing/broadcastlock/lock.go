@@ -17,6 +17,8 @@ import (
 const (
 	leaseTime  = 6 * time.Second
 	renewEvery = time.Second
+	// releaseWait is how long unlock waits for the release, which a silent node delays.
+	releaseWait = 100 * time.Millisecond
 	// The backoff after a refusal is random, up to minBackoff plus the duration of backoffCalls calls.
 	minBackoff   = 5 * time.Millisecond
 	backoffCalls = 4
@@ -116,24 +118,31 @@ func (l *Lock) ask(ctx context.Context) (granted, refused bool) {
 func (l *Lock) release() { l.call(context.Background(), request{Attempt: l.attempt, Release: true}) }
 
 // hold renews the lease until unlock is called.
-func (l *Lock) hold(renewed time.Time) (unlock func() bool) {
+func (l *Lock) hold(granted time.Time) (unlock func() bool) {
+	var renewed atomic.Pointer[time.Time]
+	renewed.Store(&granted)
+	isHeld := func() bool { return time.Since(*renewed.Load()) < leaseTime }
 	ctx, stop := context.WithCancel(context.Background())
-	var renewing sync.WaitGroup
-	renewing.Go(func() {
+	released := make(chan struct{})
+	go func() {
+		defer close(released)
+		defer l.turn.Unlock()
+		defer l.release()
 		for syncx.Sleep(ctx, renewEvery) {
 			asked := time.Now()
 			// Not canceled, or the request could arrive after the release.
-			if granted, _ := l.ask(context.Background()); granted && time.Since(renewed) < leaseTime {
-				renewed = asked
+			if granted, _ := l.ask(context.Background()); granted && isHeld() {
+				renewed.Store(&asked)
 			}
 		}
-	})
+	}()
 	return func() bool {
-		defer l.turn.Unlock()
-		ended := time.Now()
+		held := isHeld()
 		stop()
-		renewing.Wait()
-		l.release()
-		return ended.Sub(renewed) < leaseTime
+		select {
+		case <-released:
+		case <-time.After(releaseWait):
+		}
+		return held
 	}
 }

@@ -74,3 +74,22 @@ func TestIsolatedHolderLosesTheLockAndLearnsIt(t *testing.T) {
 		}
 	})
 }
+
+func TestUnlockDoesNotWaitForASilentNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		locks := threeNodes(func(from, to uint64) bool {
+			if to == 1 {
+				time.Sleep(requestLease.Timeout)
+			}
+			return to == 1
+		})
+		unlock, err := locks[0].Acquire(t.Context())
+		must.OK(t, err)
+		time.Sleep(renewEvery + time.Millisecond)
+		began := time.Now()
+		if held := unlock(); !held || time.Since(began) > releaseWait {
+			t.Errorf("held: %t; unlock took %s", held, time.Since(began))
+		}
+		time.Sleep(leaseTime) // the release ends
+	})
+}
