@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/queueopts"
@@ -81,7 +80,7 @@ func (m *member) namedSettings(topic string, former []string, isNew bool) (args 
 		args = append(args, "ACKWAIT", max(cmp.Or(m.s.Lease, defaultLease).Milliseconds(), 100))
 	}
 	if (isNew || m.s.DeadLetter != "") && m.serverBuries(topic) {
-		args = append(args, "DEADLETTER", max(m.deliveryLimit(), numberIn(former, "DEADLETTER")), m.deadLetterTopic(topic))
+		args = append(args, "DEADLETTER", max(m.deliveryLimit(), queueopts.Number(former, "DEADLETTER", 0)), m.deadLetterTopic(topic))
 	} else {
 		args = append(args, m.raisedLimit(former)...)
 	}
@@ -97,7 +96,7 @@ func (m *member) namedSettings(topic string, former []string, isNew bool) (args 
 // raisedLimit returns the option DEADLETTER if the group allows fewer attempts than the member.
 func (m *member) raisedLimit(settings []string) []any {
 	values, limited := queueopts.Get(settings, "DEADLETTER")
-	if !limited || numberIn(settings, "DEADLETTER") >= m.deliveryLimit() {
+	if !limited || queueopts.Number(settings, "DEADLETTER", 0) >= m.deliveryLimit() {
 		return nil
 	}
 	return []any{"DEADLETTER", m.deliveryLimit(), values[1]}
@@ -110,12 +109,6 @@ func (m *member) setDefaultRetention(ctx context.Context, topic string, stream x
 		return nil
 	}
 	return m.Failure(m.client.Do(ctx, append([]any{"XQ.ALTER", topic}, words...)...).Err())
-}
-
-// numberIn returns the first value of an option, or 0.
-func numberIn(settings []string, option string) int64 {
-	n, _ := strconv.ParseInt(textIn(settings, option), 10, 64) // the server has validated it
-	return n
 }
 
 // Settings implements messaging.GroupSource.
@@ -131,9 +124,9 @@ func (m *member) readSettings(ctx context.Context) (map[string][]string, error) 
 			return nil, err
 		}
 		all[topic] = group.Settings
-		lease := cmp.Or(time.Duration(numberIn(group.Settings, "ACKWAIT"))*time.Millisecond, defaultLease)
+		lease := cmp.Or(time.Duration(queueopts.Number(group.Settings, "ACKWAIT", 0))*time.Millisecond, defaultLease)
 		current.Lease = min(cmp.Or(current.Lease, lease), lease)
-		current.Batch = max(current.Batch, int(numberIn(group.Settings, "BATCH")))
+		current.Batch = max(current.Batch, int(queueopts.Number(group.Settings, "BATCH", 0)))
 	}
 	m.settings.Store(&current)
 	return all, nil

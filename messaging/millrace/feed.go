@@ -19,16 +19,7 @@ import (
 type compaction struct{ key, tombstone string }
 
 func compactionOf(settings []string) compaction {
-	return compaction{textIn(settings, "COMPACTBY"), textIn(settings, "TOMBSTONE")}
-}
-
-// textIn returns the first value of an option, or "".
-func textIn(settings []string, option string) string {
-	values, _ := queueopts.Get(settings, option)
-	if len(values) == 0 {
-		return ""
-	}
-	return values[0]
+	return compaction{queueopts.First(settings, "COMPACTBY"), queueopts.First(settings, "TOMBSTONE")}
 }
 
 // expose makes the entry's key the default for Message.Key, and its tombstone field a header. It also sets
@@ -69,7 +60,7 @@ type feedCheck struct {
 // an operator's ORDERBY on the COMPACTBY field.
 func (m *member) joinFeed(ctx context.Context, topic string, l layout, stream xqreply.Info, group xqreply.Group) layout {
 	c := compactionOf(stream.Settings)
-	isOperators := c.key != l.orderField() && c.key == textIn(group.Settings, "ORDERBY")
+	isOperators := c.key != l.orderField() && c.key == queueopts.First(group.Settings, "ORDERBY")
 	if c.key == "" || !(m.ChangeFeeds || isOperators) {
 		return l
 	}
@@ -121,7 +112,7 @@ func (m *member) checkFeed(ctx context.Context, topic string) feedCheck {
 	l.compaction = compactionOf(stream.Settings)
 	m.layouts[topic] = l
 	field := m.orderBy(l)
-	isOrdered := field == "" || field == textIn(group.Settings, "ORDERBY")
+	isOrdered := field == "" || field == queueopts.First(group.Settings, "ORDERBY")
 	if !isOrdered && (wasCompacted || l.compaction.key != "") {
 		if m.client.Do(ctx, "XQ.ALTER", topic, "GROUP", m.s.Group, "ORDERBY", field).Err() != nil {
 			return feedCheck{}

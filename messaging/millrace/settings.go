@@ -105,5 +105,5 @@ func (m *member) consumerIdle(former []string, created bool) int64 {
 	case created:
 		return millis(defaultConsumerIdle)
 	}
-	return numberIn(former, "CONSUMERIDLE")
+	return queueopts.Number(former, "CONSUMERIDLE", 0)
 }

@@ -1,7 +1,6 @@
 package xq
 
 import (
-	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
@@ -32,11 +31,7 @@ func (c Client) History(stream string) (History, error) {
 func (c Client) Compaction(stream string) (compacted bool, after int64, err error) {
 	info, err := c.Info(stream)
 	_, compacted = queueopts.Get(info.Settings, "COMPACTBY")
-	after = keyed.DefaultCompactAfter
-	if values, ok := queueopts.Get(info.Settings, "COMPACTAFTER"); ok {
-		after, _ = strconv.ParseInt(values[0], 10, 64) // the server has formatted it
-	}
-	return compacted, after, err
+	return compacted, queueopts.Number(info.Settings, "COMPACTAFTER", keyed.DefaultCompactAfter), err
 }
 
 // TombstoneWatch detects that a reader without a group may have missed the deletion of a key, because

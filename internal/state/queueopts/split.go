@@ -1,6 +1,9 @@
 package queueopts
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // Describe returns the option with a token that a node has reported. An unknown option, which is
 // from a newer node, has one value.
@@ -28,6 +31,24 @@ func Get[T ~string](settings []T, token T) (values []T, ok bool) {
 		}
 	}
 	return values, ok
+}
+
+// First returns the first value of an option, or "" if it is not set.
+func First[T ~string](settings []T, token T) T {
+	values, _ := Get(settings, token)
+	if len(values) == 0 {
+		return ""
+	}
+	return values[0]
+}
+
+// Number returns the first value of a numeric option, or otherwise if it is not set or not a number.
+func Number[T ~string](settings []T, token T, otherwise int64) int64 {
+	n, err := strconv.ParseInt(string(First(settings, token)), 10, 64)
+	if err != nil {
+		return otherwise
+	}
+	return n
 }
 
 // FirstPerShard returns the first option in the settings for which a topic needs PERSHARD, or "".

@@ -2,7 +2,6 @@ package overview
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -87,10 +86,7 @@ func LostKeys(old, next []display.Text) string {
 }
 
 func compactAfter(settings []display.Text) time.Duration {
-	ms := int64(keyed.DefaultCompactAfter)
-	if values, ok := queueopts.Get(settings, "COMPACTAFTER"); ok {
-		ms, _ = strconv.ParseInt(string(values[0]), 10, 64) // the node rejects an invalid value
-	}
+	ms := queueopts.Number(settings, "COMPACTAFTER", keyed.DefaultCompactAfter)
 	return time.Duration(ms) * time.Millisecond
 }
 
