@@ -51,7 +51,7 @@ func (g *gate) holdBlocked(qs []*replication.Request) []*replication.Request {
 	}
 	var blocked, others []*replication.Request
 	for _, q := range qs {
-		if q.Until != nil {
+		if MayWait(q) {
 			blocked = append(blocked, q)
 		} else {
 			others = append(others, q)

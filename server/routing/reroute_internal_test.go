@@ -126,9 +126,8 @@ func TestBlockedRequestIsReroutedAfterAPause(t *testing.T) {
 	routes := []Route{{ID: 0, Assignment: hashslot.Assignment{Range: hashslot.All}, To: source}}
 	r := newSlotRouter(Options{Routes: func() []Route { return slices.Clone(routes) }, Flush: func() {}})
 	r.reroute()
-	set(t, r, "k", "blocked")
+	submit(t, r, "BLPOP", "k", "0")
 	blocked := source.got[0]
-	blocked.Until = new(time.Time)
 	r.Pause()
 	expired, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -144,14 +143,19 @@ func TestBlockedRequestIsReroutedAfterAPause(t *testing.T) {
 		t.Fatalf("during the pause, the target received %q", got)
 	}
 	r.Resume()
-	if got := target.values(); !slices.Equal(got, []string{"blocked"}) {
+	if got := target.values(); !slices.Equal(got, []string{"0"}) {
 		t.Errorf("after the pause, the target received %q", got)
 	}
 }
 
 func set(t *testing.T, r *slotRouter, key, value string) {
 	t.Helper()
-	q := &replication.Request{Args: [][]byte{[]byte("SET"), []byte(key), []byte(value)}, Keys: new(commands.Keys)}
+	submit(t, r, "SET", key, value)
+}
+
+func submit(t *testing.T, r *slotRouter, name, key, value string) {
+	t.Helper()
+	q := &replication.Request{Args: [][]byte{[]byte(name), []byte(key), []byte(value)}, Keys: new(commands.Keys)}
 	q.Op = commandstest.Table().Lookup(q.Args[0])
 	if err := r.Route(q); err != nil {
 		t.Fatal(err)

@@ -188,6 +188,12 @@ func KeysOf(q *replication.Request) []commands.Key {
 	return known.Of(cmd, q.Args)
 }
 
+// MayWait reports whether a request may block on a key.
+func MayWait(q *replication.Request) bool {
+	cmd, _ := q.Op.(*commands.Command)
+	return cmd != nil && cmd.MayBlock != nil && !q.InExec
+}
+
 // routeKeys routes a command that has keys.
 func (r *slotRouter) routeKeys(t *table, q *replication.Request, cmd *commands.Command, keys []commands.Key) error {
 	at := t.ofKey(q.Args[keys[0].Index])

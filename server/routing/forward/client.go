@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
+	"github.com/millrace-io/millrace/server/routing"
 )
 
 // Frontend is the node's front end, which has the client connections whose requests are forwarded.
@@ -72,6 +73,7 @@ type call struct {
 	since  time.Time // when it was submitted, or last known to be blocked
 
 	sent, waits bool
+	resumed     bool   // it was blocked on an earlier server
 	cancelled   bool   // the server was asked to cancel it
 	reroute     bool   // it was cancelled so that the router can route it again
 	refused     []byte // if not nil, the ACL error to reply with once the cancellation completes
@@ -156,7 +158,7 @@ func (cl *Client) put(reqs []*replication.Request) {
 		cl.last++
 		c := &call{r: r, number: cl.last, bytes: sizeOf(r), since: now}
 		cl.calls[c.number], cl.unsent, bytes = c, append(cl.unsent, c), bytes+c.bytes
-		if mayWait(r) {
+		if routing.MayWait(r) {
 			cl.waiters[r] = c
 		}
 	}
@@ -282,7 +284,7 @@ func (cl *Client) checkACL() {
 	all := cl.inOrderLocked()
 	cl.mu.Unlock()
 	for _, c := range all {
-		if to, ok := c.r.To.(replication.Guarded); ok && mayWait(c.r) {
+		if to, ok := c.r.To.(replication.Guarded); ok && routing.MayWait(c.r) {
 			if no := to.Refused(); no != nil {
 				cl.mu.Lock()
 				c.refused = no

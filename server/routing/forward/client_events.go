@@ -129,7 +129,7 @@ func (cl *Client) replied(c *call, o replication.Outcome, took time.Duration, re
 	if !cl.current.welcomed {
 		cl.ran = append(cl.ran, ranCall{c.number, keysOf(c.r)})
 	}
-	reroute, refused := c.reroute, c.refused
+	reroute, refused, resumed := c.reroute, c.refused, c.resumed
 	cl.mu.Unlock()
 	inner, reply := replies[:len(replies)-1], replies[len(replies)-1]
 	if o == replication.NotRun {
@@ -140,6 +140,8 @@ func (cl *Client) replied(c *call, o replication.Outcome, took time.Duration, re
 	case nothing && refused != nil:
 		cl.fill(c, replication.Ran, nil, refused)
 	case o == replication.Elsewhere, nothing && reroute && (c.waits || o == replication.Dropped):
+		cl.forwarder.o.Router.Returned(c.r)
+	case resumed && commands.IsReply(reply, commands.ErrBroadcastPending): // it has bypassed the router's pause
 		cl.forwarder.o.Router.Returned(c.r)
 	default:
 		if t, ok := c.r.To.(routing.Timed); ok && o == replication.Ran && c.r.Exec == nil {
@@ -267,7 +269,7 @@ func (cl *Client) welcome(session, upto uint64, all bool) {
 	}
 	overtaken := func(c *call) bool {
 		keys := keysOf(c.r)
-		return !mayWait(c.r) && (c.number < lastOfAll || keys == nil && c.number < lastOfAny || slices.ContainsFunc(keys, func(key string) bool { return c.number < last[key] }))
+		return !routing.MayWait(c.r) && (c.number < lastOfAll || keys == nil && c.number < lastOfAny || slices.ContainsFunc(keys, func(key string) bool { return c.number < last[key] }))
 	}
 	var lost, again []*call
 	for _, c := range cl.inOrderLocked() {
@@ -278,6 +280,7 @@ func (cl *Client) welcome(session, upto uint64, all bool) {
 		}
 		if c.waits {
 			cl.backlog.Add(c.bytes)
+			c.resumed = true
 		}
 		c.sent, c.waits, again = false, false, append(again, c)
 	}

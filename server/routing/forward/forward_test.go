@@ -84,6 +84,7 @@ func (r *replica) MissedReplies(_, heard uint64) ([]replication.Kept, uint64, bo
 func (r *replica) Leader() (node, term uint64, known bool)     { return r.leader.Load(), 1, true }
 func (r *replica) Answered() uint64                            { return r.answered.Load() }
 func (*replica) Slots() hashslot.Assignment                    { return hashslot.Assignment{Range: hashslot.All} }
+func (*replica) Cancel(q *replication.Request)                 { q.To.Fill(replication.Dropped, nil) }
 func (*replica) Accepts() bool                                 { return true }
 func (*replica) Prepare(*replication.Request, time.Time) error { return nil }
 
@@ -219,6 +220,25 @@ func TestRequestsOfAReplacedSessionRunInTheirOrder(t *testing.T) {
 		w.submit("b")
 		if got := <-w.replies + <-w.replies; got != "ab" || !slices.Equal(w.ran, []string{"a", "b"}) {
 			t.Errorf("replies %q, ran %q", got, w.ran)
+		}
+	})
+}
+
+// The router holds it back until the flush has ended.
+func TestBlockedRequestThatResumesDuringAFlushIsReturned(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.instead = func(q *replication.Request) { q.To.(replication.WaitingReplier).Waiting(q.Args, time.Time{}) }
+		args := [][]byte{[]byte("BLPOP"), []byte("a"), []byte("0")}
+		command, _ := table.Resolve(args)
+		w.client.Submit([]*replication.Request{{Kind: replication.Change, Args: args, Op: command, Keys: new(commands.Keys), To: w}})
+		synctest.Wait()
+		w.instead = func(q *replication.Request) {
+			q.To.Fill(replication.Ran, commands.AppendError(nil, commands.ErrBroadcastPending))
+		}
+		w.down[2].Store(true)
+		w.leader.Store(3)
+		if got := <-w.replies; got != "returned a" {
+			t.Errorf("got %q", got)
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/routing"
 )
 
 // serverCall is a forwarded request on the server, and that request's Replier.
@@ -51,16 +52,10 @@ func (s *session) readCall(d *decode.Reader) (*serverCall, error) {
 			s.server.Partition.Cancel(r)
 		})
 	}
-	if mayWait(r) {
+	if routing.MayWait(r) {
 		s.add(c.openLocked)
 	}
 	return c, err
-}
-
-// mayWait reports whether a request may block on a key.
-func mayWait(r *replication.Request) bool {
-	cmd, _ := r.Op.(*commands.Command)
-	return cmd != nil && cmd.MayBlock != nil && !r.InExec
 }
 
 // openLocked registers the call, so that the client's events can refer to it. It returns events unchanged.
