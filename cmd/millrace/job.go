@@ -98,7 +98,8 @@ func newJobWait() *cobra.Command {
 	})
 }
 
-const whyUnknown = "does not exist, was skipped, or has no record: finished jobs need millrace group set --history"
+const whyUnknown = "does not exist, was skipped or cancelled before it was due, or has no record: " +
+	"only a group with --history records finished jobs, for that long"
 
 // outcomeError is the state of a job that is not done at the end of a wait.
 type outcomeError string

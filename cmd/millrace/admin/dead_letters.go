@@ -209,7 +209,7 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 		before := r.moved + r.kept
 		err = r.moveMatches(ctx, ranges[i], only)
 		if err == nil && r.moved+r.kept == before && len(ids) > 0 {
-			err = fmt.Errorf("%s is no dead letter of this group", ids[i])
+			err = fmt.Errorf("%s is no dead letter of this group: use the ID that millrace dlq list shows, not that of the job", ids[i])
 		}
 	}
 	count := display.Count(r.moved, "dead letter", "dead letters")
