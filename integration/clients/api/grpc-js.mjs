@@ -149,7 +149,7 @@ test('messages reach those who are subscribed', async () => {
 test('nodes tell how they are', async () => {
   const nodes = connect(Nodes)
   assert.deepEqual((await nodes.List({})).nodes.map((n) => n.state), ['up'])
-  assert.deepEqual(await nodes.Health({}), { reasons: [], ready: true })
+  assert.deepEqual(await nodes.Health({}), { reasons: [], warnings: [], ready: true })
 })
 
 test('an error has a code, a text and the word of Redis', async () => {
