@@ -55,6 +55,7 @@ func TestWorkersInOtherLanguagesGoOn(t *testing.T) {
 func producerGetsResult(t *testing.T, dir, language, file, interpreter string) {
 	p := node.NewServer(t, t.TempDir())
 	page := strings.ReplaceAll(string(must.Get(os.ReadFile("../../docs/build/workers.md"))(t)), "127.0.0.1:6379", p.Addr)
+	page, _, _ = strings.Cut(page, "\n## Typed jobs")
 	blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page, -1)
 	if len(blocks) != 2 {
 		t.Fatalf("the page has %d programs, want a worker and a producer", len(blocks))
@@ -95,15 +96,16 @@ func workerRecovers(t *testing.T, p *node.Server, data, baseDir, language, file,
 	cmd := exec.Command(interpreter, file)
 	cmd.Dir = baseDir
 	worker := node.StartCommand(t, cmd)
-	printed := map[string]bool{} // a worker that takes longer than ACKWAIT to start receives ann before bob
+	// A worker that takes longer than ACKWAIT to start receives ann before bob. Concurrent jobs can print on one line.
+	var printed string
 	does := func(want string) {
 		t.Helper()
-		for !printed["mail "+want+"\n"] { // between jobs the worker logs that the server is unreachable
+		for !strings.Contains(printed, "mail "+want) { // between jobs the worker logs that the server is unreachable
 			line, err := worker.ReadString('\n')
 			if err != nil {
 				t.Fatalf("%v, want %q", err, want)
 			}
-			printed[line] = true
+			printed += line
 			t.Logf("%s", line)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -71,7 +72,20 @@ func StartCommand(t *testing.T, run *exec.Cmd) *bufio.Reader {
 		_ = run.Process.Kill()
 		_ = run.Wait()
 	})
-	return bufio.NewReader(out)
+	return bufio.NewReader(patientPipe{out.(*os.File)})
+}
+
+// maxSilence is how long a test waits for more output of a program.
+const maxSilence = 5 * time.Minute
+
+// patientPipe is a pipe whose reads fail after maxSilence.
+type patientPipe struct{ file *os.File }
+
+func (p patientPipe) Read(b []byte) (int, error) {
+	if err := p.file.SetReadDeadline(time.Now().Add(maxSilence)); err != nil {
+		return 0, err
+	}
+	return p.file.Read(b)
 }
 
 // RunCode builds and starts a Go program, and returns its output.
