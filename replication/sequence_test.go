@@ -18,8 +18,8 @@ func (l *lists) ReturnsData(r *replication.Request) bool               { return 
 func (l *lists) ReplySize(*replication.Request, int64) int64           { return 600 << 10 }
 
 // runSequence submits units, which are separated by semicolons. Commas separate the commands of a
-// transaction. It returns the replies of the commands that have run.
-func (h *harness) runSequence(units string) string {
+// transaction. The requests in before precede it in the same entry. It returns the replies of the commands that have run.
+func (h *harness) runSequence(units string, before ...*replication.Request) string {
 	h.t.Helper()
 	r, done := h.request(replication.Read)
 	r.Sequence = true
@@ -45,7 +45,7 @@ func (h *harness) runSequence(units string) string {
 			r.Exec, slots = append(r.Exec, c), append(slots, s)
 		}
 	}
-	h.Submit([]*replication.Request{r})
+	h.Submit(append(before, r))
 	done.want(h.t, "+OK\r\n")
 	var replies []string
 	for i, s := range slots {
@@ -112,6 +112,24 @@ func TestSequenceNeverTakesTheDataOfAWaiter(t *testing.T) {
 			waiter.want(t, "$1\r\n1\r\n")
 			h.submit(replication.Read, "LEN", "m").want(t, ":0\r\n")
 		})
+	}
+}
+
+// HINT wakes the first waiter, which gets nothing. Until that is known, no waiter can be selected for later data.
+func TestSequenceNeverTakesTheDataOfAWaiterInFlight(t *testing.T) {
+	for waiters := 1; waiters <= 2; waiters++ {
+		h := start(t)
+		must.OK(t, h.Raise(feature.Sequences))
+		first := h.submit(replication.Change, "POP", "l")
+		for range waiters - 1 {
+			h.submit(replication.Change, "POP", "l")
+		}
+		h.waitBlocked(waiters)
+		hint, _ := h.request(replication.Change, "HINT", "l")
+		if got := h.runSequence("FILL l 1; POP l", hint); got != "+OK" {
+			t.Fatalf("with %d waiters, got the replies %q", waiters, got)
+		}
+		first.want(t, "$1\r\n1\r\n")
 	}
 }
 

@@ -59,6 +59,9 @@ func (w *sequenceWakeups) reserve(unit []*Request) (woken []*Request) {
 		w.wakes = w.state.wakes(c, w.wakes[:0])
 		w.noteUnpredicted(c, w.wakes)
 		for k, wake := range w.wakes {
+			if w.waits.isUnsettled(wake.Key) {
+				w.addLate(wake)
+			}
 			queued, reads := w.waits.queuedFor(wake.Key)
 			if !queued {
 				continue
@@ -87,7 +90,7 @@ func (w *sequenceWakeups) noteUnpredicted(r *Request, predicted []blocking.Wake)
 		if isPredicted || r.Woken && slices.Contains(r.waiter.Keys, wake.Key) {
 			continue
 		}
-		if queued, _ := w.waits.queuedFor(wake.Key); queued {
+		if queued, _ := w.waits.queuedFor(wake.Key); queued || w.waits.isUnsettled(wake.Key) {
 			w.addLate(wake)
 		}
 	}

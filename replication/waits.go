@@ -36,8 +36,9 @@ type waits struct {
 	// proposed holds, for each wait queue, the waiters whose retry is in flight and may get nothing. Until that outcome is known, no
 	// waiter after them may be selected for data from a later request.
 	proposed  map[queueKey][]*waiter
-	timed     int               // the number of waiters with a deadline
-	scheduled []blocking.Signal // keys whose waiters must be polled because one of them was suspended or rejected
+	unsure    map[blocking.Key]int // how many waiters of proposed each key has
+	timed     int                  // the number of waiters with a deadline
+	scheduled []blocking.Signal    // keys whose waiters must be polled because one of them was suspended or rejected
 	// nextPoll is when the poll timer fires; poke wakes it earlier.
 	nextPoll int64
 	poke     syncx.Signal
@@ -99,7 +100,7 @@ type waiter struct {
 
 func (w *waits) init(host waitsHost) {
 	w.host, w.all, w.pass = host, make(map[*waiter]struct{}), 1
-	w.long = make(chan struct{}, maxLongReads)
+	w.long, w.unsure = make(chan struct{}, maxLongReads), make(map[blocking.Key]int)
 	w.registry, w.proposed, w.poke = blocking.NewRegistry(), make(map[queueKey][]*waiter), syncx.NewSignal()
 }
 
@@ -175,6 +176,14 @@ func (w *waits) queuedFor(k blocking.Key) (queued, reads bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.registry.Queued(k)
+}
+
+// isUnsettled reports whether a retry for a key is in flight, and may get nothing. Its waiters are then served only after later data
+// has been applied.
+func (w *waits) isUnsettled(k blocking.Key) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.unsure[k] > 0
 }
 
 // reserveFor selects the blocked requests that the data described by wake may serve. It marks them as in flight, and returns their
@@ -342,6 +351,7 @@ func (w *waits) propose(wt *waiter) {
 	for _, k := range wt.Keys {
 		line := queueOf(k, &wt.Waiter)
 		w.proposed[line] = append(w.proposed[line], wt)
+		w.unsure[k]++
 	}
 }
 
@@ -358,6 +368,10 @@ func (w *waits) outcomeKnown(wt *waiter) {
 			w.proposed[line] = rest
 		} else {
 			delete(w.proposed, line)
+		}
+		w.unsure[k]--
+		if w.unsure[k] == 0 {
+			delete(w.unsure, k)
 		}
 	}
 }
