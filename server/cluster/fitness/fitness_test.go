@@ -149,6 +149,17 @@ func TestLinkThatNeverCalmsDownIsFlapping(t *testing.T) {
 	}
 }
 
+// A new node reports before it knows all other nodes, and knows them before its links are up.
+func TestLinkThatIsStillConnectingStartsNoProbation(t *testing.T) {
+	w := newWorld(3)
+	w.in.Nodes = append(w.in.Nodes, 4)
+	w.in.Reports[4] = fitness.Report{Boot: 1, Links: map[uint64]fitness.LinkReport{}}
+	w.disk(ms, 4).links(ms, 4, 1, 2).pass(250*ms).links(0, 4, 3).pass(500 * ms)
+	if l := w.heal().pass(2 * time.Second).Links[fitness.PairOf(3, 4)]; l.OnProbation {
+		t.Errorf("the link is %+v", l)
+	}
+}
+
 func TestLinkBetweenUnreachableNodesIsNoFault(t *testing.T) {
 	w := newWorld(5).links(0, 1, 2, 3)
 	delete(w.in.Reports, 2)

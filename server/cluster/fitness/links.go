@@ -40,6 +40,7 @@ type Link struct {
 	current    time.Duration // the longer of the two nodes' latest or pending round trips
 	responsive bool
 	reported   bool      // by at least one end
+	wasUp      bool      // according to a report, since both ends have started
 	lastGood   time.Time // when it was last responsive
 	degraded   time.Time // since when it has been slow or flapping
 	oneWay     time.Time // since when only one direction has been up
@@ -114,6 +115,7 @@ func (l *Link) measure(p Pair, in *Input) {
 		l.FromA, l.FromB = ab.Out && ba.In, ba.Out && ab.In
 	}
 	l.reported = hasA || hasB
+	l.wasUp = l.wasUp || l.reported && l.Up()
 	l.RoundTrip = shorter(ab.Sustained, ba.Sustained)
 	l.current = max(ab.current(), ba.current())
 	l.responsive = l.Up() && l.current < l.tolerance(in)
@@ -131,7 +133,7 @@ func (l *Link) countInterruption(a, b Node, in *Input) {
 	} else if !l.lastGood.IsZero() {
 		l.lastBad = in.Now
 		l.longest = max(l.longest, l.current)
-		l.wentDown = l.wentDown || !l.Up() && a.boot != 0 && b.boot != 0 // otherwise it may be a restart
+		l.wentDown = l.wentDown || l.wasUp && !l.Up() && a.boot != 0 && b.boot != 0 // otherwise it may be a restart
 	}
 	if starvation(a, b) > 0 {
 		l.longest, l.wentDown, l.unsteady = 0, false, time.Time{}
