@@ -153,8 +153,9 @@ func (p *Partition) Awaited(db int, key []byte) bool {
 	if p.waits.none() {
 		return false
 	}
-	queued, _ := p.waits.queuedFor(blocking.Key{DB: db, Name: string(key)})
-	return queued
+	k := blocking.Key{DB: db, Name: string(key)}
+	queued, _ := p.waits.queuedFor(k)
+	return queued || p.waits.isUnsettled(k)
 }
 
 // Stepwise is Keyed.Stepwise. It does not wait for the state's lock, and may return true instead.

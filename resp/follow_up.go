@@ -8,13 +8,15 @@ import (
 	"github.com/millrace-io/millrace/replication"
 )
 
-// Three kinds of commands cannot block, but may have effects in later log entries. The connection's next
+// Four kinds of commands cannot block, but may have effects in later log entries. The connection's next
 // commands must not run before those:
 //
 //   - A write whose data the partition cannot predict. Blocked clients are served after its entry, so it
 //     holds back its connection if one of them waits for its keys.
 //   - A script. Pipelined scripts share their syncs, so only another command waits for it, and only if
 //     a client is blocked on that command's keys.
+//   - A write that may add nothing, such as XADD with an explicit ID. Its entry serves one blocked client, but
+//     the next only once that outcome is known. So after two of them, a write that could take their data waits.
 //   - A read of a group with delivery rules, which may take several steps. The next command waits for
 //     it, and begins a sequence, so that a pipeline of such reads needs only one more round.
 
@@ -53,6 +55,7 @@ func (s *Session) concernsWaiters(r *replication.Request) bool {
 type lateEffects struct {
 	streams  map[keyspace.StreamName]bool // of the reads that may take several steps
 	scripted bool
+	unsure   int // writes that may add nothing
 	// mayAddRules is set if any stream may have delivery rules by the time that the next read runs.
 	mayAddRules bool
 }
@@ -95,12 +98,17 @@ func (s *Session) awaitsSteps(cmd *commands.Command, sl *slot) bool {
 // for all earlier ones.
 func (s *Session) followsLateEffects(sl *slot, scripts bool) bool {
 	cmd, r := sl.command, &s.late
-	if (r.mayAddRules || len(r.streams) > 0) && s.nothingBefore() {
+	if (r.mayAddRules || len(r.streams) > 0 || r.unsure > 1) && s.nothingBefore() {
 		*r = lateEffects{}
 	}
-	waits := s.awaitsSteps(cmd, sl) || r.scripted && s.concernsWaiters(&sl.req)
+	adds := sl.req.Exec == nil && cmd.Wakes != nil
+	mayTake := sl.req.Exec != nil || cmd.Class == commands.Log && !adds
+	waits := s.awaitsSteps(cmd, sl) || (r.scripted || r.unsure > 1 && mayTake) && s.concernsWaiters(&sl.req)
 	if waits {
-		r.streams, r.scripted = nil, false
+		r.streams, r.scripted, r.unsure = nil, false, 0
+	}
+	if adds && !cmd.Wakes(sl.args).Certain {
+		r.unsure++
 	}
 	r.scripted = r.scripted || scripts
 	r.mayAddRules = r.mayAddRules || scripts || cmd.Has(commands.Rearranges) && !cmd.KeepsEntries(sl.args, nil)

@@ -522,6 +522,26 @@ func TestPlainPipelineDoesNotOvertakeABlockedClient(t *testing.T) {
 	wantSharedRounds(t, c, p, "EVAL return(redis.call('zadd',KEYS[1],0,'marker')) 1 k")
 }
 
+// These writes may add nothing, so only the first wakes a client in its log entry.
+func TestPlainPipelineDoesNotOvertakeASecondBlockedClient(t *testing.T) {
+	const readGroup = "XREADGROUP GROUP g w COUNT 1 BLOCK 0 STREAMS k >"
+	for _, row := range []struct{ blocked, pipeline, served string }{
+		{readGroup, "XADD k 1-1 f v; XADD k 1-2 f v; XREADGROUP GROUP g c STREAMS k >", "[[k [[1-2 [f v]]]]]"},
+		{readGroup, "XADD k 1-1 f v; XADD k 1-2 f v; MULTI; XDEL k 1-2; EXEC", "[[k [[1-2 [f v]]]]]"},
+		{"BZPOPMIN z 0", "ZINCRBY z 1 a; ZINCRBY z 2 b; ZPOPMIN z", "[z b 2]"},
+	} {
+		p := start(t, newDisk(), onePartition)
+		admin := dial(t, p)
+		admin.Must(t, "XGROUP CREATE k g 0 MKSTREAM")
+		waiters := blockOn(t, p, row.blocked, row.blocked)
+		must.OK(t, firstError(dial(t, p).Exchange(t, servertest.LinesOf(row.pipeline)...)))
+		admin.Exchange(t, "ZADD z 9 too-late", "XADD k 2-1 too late")
+		if got := fmt.Sprint(next(t, waiters[1])); got != row.served {
+			t.Errorf("%s: the second client got %s, want %s", row.pipeline, got, row.served)
+		}
+	}
+}
+
 func TestForwardedPipelineDoesNotOvertakeABlockedClient(t *testing.T) {
 	t.Parallel()
 	tr := apart(t)
