@@ -155,6 +155,7 @@ func TestLinkThatIsStillConnectingStartsNoProbation(t *testing.T) {
 	w.in.Nodes = append(w.in.Nodes, 4)
 	w.in.Reports[4] = fitness.Report{Boot: 1, Links: map[uint64]fitness.LinkReport{}}
 	w.disk(ms, 4).links(ms, 4, 1, 2).pass(250*ms).links(0, 4, 3).pass(500 * ms)
+	w.heal().pass(250*ms).links(0, 4, 3).pass(250 * ms) // an older report of one end follows that of the other
 	if l := w.heal().pass(2 * time.Second).Links[fitness.PairOf(3, 4)]; l.OnProbation {
 		t.Errorf("the link is %+v", l)
 	}

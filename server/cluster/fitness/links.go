@@ -39,8 +39,9 @@ type Link struct {
 
 	current    time.Duration // the longer of the two nodes' latest or pending round trips
 	responsive bool
-	reported   bool      // by at least one end
-	wasUp      bool      // according to a report, since both ends have started
+	reported   bool // by at least one end
+	upSince    time.Time
+	wasUp      bool      // for reportedWithin, since both ends have started; until then, their reports can disagree
 	lastGood   time.Time // when it was last responsive
 	degraded   time.Time // since when it has been slow or flapping
 	oneWay     time.Time // since when only one direction has been up
@@ -115,7 +116,8 @@ func (l *Link) measure(p Pair, in *Input) {
 		l.FromA, l.FromB = ab.Out && ba.In, ba.Out && ab.In
 	}
 	l.reported = hasA || hasB
-	l.wasUp = l.wasUp || l.reported && l.Up()
+	l.upSince = since(l.upSince, l.reported && l.Up(), in.Now)
+	l.wasUp = l.wasUp || in.Now.Sub(cmp.Or(l.upSince, in.Now)) >= reportedWithin
 	l.RoundTrip = shorter(ab.Sustained, ba.Sustained)
 	l.current = max(ab.current(), ba.current())
 	l.responsive = l.Up() && l.current < l.tolerance(in)
