@@ -153,9 +153,7 @@ func (p *Partition) Awaited(db int, key []byte) bool {
 	if p.waits.none() {
 		return false
 	}
-	k := blocking.Key{DB: db, Name: string(key)}
-	queued, _ := p.waits.queuedFor(k)
-	return queued || p.waits.isUnsettled(k)
+	return p.waits.isAwaited(blocking.Key{DB: db, Name: string(key)})
 }
 
 // Stepwise is Keyed.Stepwise. It does not wait for the state's lock, and may return true instead.

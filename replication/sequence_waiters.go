@@ -90,7 +90,7 @@ func (w *sequenceWakeups) noteUnpredicted(r *Request, predicted []blocking.Wake)
 		if isPredicted || r.Woken && slices.Contains(r.waiter.Keys, wake.Key) {
 			continue
 		}
-		if queued, _ := w.waits.queuedFor(wake.Key); queued || w.waits.isUnsettled(wake.Key) {
+		if w.waits.isAwaited(wake.Key) {
 			w.addLate(wake)
 		}
 	}

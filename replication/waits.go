@@ -178,6 +178,14 @@ func (w *waits) queuedFor(k blocking.Key) (queued, reads bool) {
 	return w.registry.Queued(k)
 }
 
+// isAwaited reports whether a request is queued for a key, or may be again after its retry.
+func (w *waits) isAwaited(k blocking.Key) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	queued, _ := w.registry.Queued(k)
+	return queued || w.unsure[k] > 0
+}
+
 // isUnsettled reports whether a retry for a key is in flight, and may get nothing. Its waiters are then served only after later data
 // has been applied.
 func (w *waits) isUnsettled(k blocking.Key) bool {
