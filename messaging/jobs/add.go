@@ -28,7 +28,8 @@ const (
 // Options are the options of one job.
 type Options struct {
 	// ID makes it safe to repeat an Add: the queue drops a job of any type whose ID it has seen within its
-	// deduplication window, by default 100 s. The ID of a delayed job is remembered until the job is due.
+	// deduplication window, by default 100 s. With a Delay, it drops the job while the ID finds another:
+	// until that job has left the history, by default a day after its end, and before Millrace 0.8 until it is due.
 	// A recurring job needs an ID, as the name of its schedule. Delayed and recurring jobs share one set of
 	// names, which is separate from the IDs of other jobs.
 	ID    string
@@ -104,11 +105,10 @@ func (q *Queue) entry(name string, data any, o *Options) (millrace.Entry, error)
 	}
 	e := millrace.Entry{
 		Topic: q.name, Fields: []string{fieldType, name, fieldData, string(encoded)},
-		ID: o.ID, Producer: sharedProducer, Every: o.Every, Cron: o.Cron, Zone: o.TimeZone,
+		ID: o.ID, Producer: sharedProducer, Every: o.Every, Cron: o.Cron, Zone: o.TimeZone, Once: true,
 	}
 	if o.ID == "" { // under other producers, so that these IDs do not displace the program's
 		e.ID, e.Producer = rand.Text(), ""
-		e.Once = true
 	}
 	if o.Key != "" {
 		e.Fields = append(e.Fields, fieldKey, o.Key)

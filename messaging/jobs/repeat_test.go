@@ -53,6 +53,27 @@ func TestLateCopyOfADelayedJobIsIgnored(t *testing.T) {
 	}
 }
 
+func TestRepeatedAddOfADelayedJobRunsItOnce(t *testing.T) {
+	t.Parallel()
+	for name, setup := range map[string][]string{"stream": nil, "topic": {"XQ.TOPIC jobs SHARDS 4 KEY key"}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newFixture(t, setup...)
+			s.work(echo.Handle(echoes))
+			s.wantResult(s.add(echo, "first"), "first")
+			options := jobs.Options{ID: "order-7", Delay: time.Minute}
+			id := s.add(echo, "charge", options)
+			s.server.Advance(time.Minute)
+			s.wantResult(id, "charge")
+			s.add(echo, "charge again", options)
+			if counts := must.Get(s.Counts(t.Context()))(t); counts.Scheduled != 0 {
+				t.Fatalf("the job is scheduled again: %+v", counts)
+			}
+			s.wantResult(id, "charge")
+		})
+	}
+}
+
 func TestDelayedJobNeedsNoLevel8(t *testing.T) {
 	t.Parallel()
 	q := must.Get(jobs.Open("redis://"+nodetest.UpgradedFrom(t, 7).Addr, "jobs"))(t)

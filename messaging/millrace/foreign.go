@@ -22,8 +22,8 @@ type Entry struct {
 	ID, Producer string
 	Delay, Every time.Duration
 	Cron, Zone   string
-	// Once promises that no other entry ever has this ID. With Delay, Millrace 0.8 then recognizes a
-	// repeated call for as long as it knows the job, and not only until the job is due.
+	// Once makes Millrace 0.8 recognize a repeated call with a Delay for as long as it knows the job,
+	// and not only until the job is due. Until then, the ID cannot name another job.
 	Once bool
 }
 

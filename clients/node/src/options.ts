@@ -1,6 +1,9 @@
 // Checks of arguments, for callers without TypeScript.
 import { inspect } from 'node:util'
 
+/** An internal option of `add`: the ID of the delayed job names no other job while the server knows this one. */
+export const ONCE = Symbol('once')
+
 export function check(valid: boolean, name: string, expected: string, value: unknown): void {
   if (!valid) {
     throw new TypeError(`${name} must be ${expected}, not ${inspect(value)}`)

@@ -2,11 +2,11 @@ import { randomUUID } from 'node:crypto'
 import { Bulk } from './bulk.js'
 import { CALL_TIMEOUT, Caller } from './caller.js'
 import { Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
-import { needingUpgrade } from './errors.js'
+import { isUnsupported, needingUpgrade } from './errors.js'
 import { encodeFields } from './fields.js'
 import type { Ticket } from './link.js'
 import { Lookups } from './lookups.js'
-import { check, checkDuration, checkFlag, checkKeys, checkName, checkTimeout } from './options.js'
+import { check, checkDuration, checkFlag, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
 import { Preflight, preflights } from './preflight.js'
 import type { Command } from './resp.js'
 import { type Counts, isEntryId, type JobStatus } from './status.js'
@@ -58,6 +58,9 @@ export interface ResultOptions {
 /** The IDMP producer of jobs with a deduplication ID. The Python package uses the same. */
 const SHARED_PRODUCER = 'jobs'
 
+/** For how long a server that has rejected ONCE is assumed to lack it, in milliseconds. */
+const LACKS_ONCE_FOR = 60_000
+
 /** Adds jobs to a stream or a topic, and follows them. It connects on first use. */
 export class Queue {
   readonly name: string
@@ -68,6 +71,7 @@ export class Queue {
   readonly #producer = randomUUID()
   readonly #calls = new Set<Promise<unknown>>()
   #added = 0
+  #lacksOnceUntil = 0
   #closed?: Error
 
   constructor(name: string, options: QueueOptions = {}) {
@@ -172,7 +176,7 @@ export class Queue {
     }
     const entry = encodeFields(fields, trace)
     if (delay > 0) {
-      return this.#addDelayed(id ?? randomUUID(), delay, entry, timeout)
+      return this.#addDelayed(id ?? randomUUID(), id === undefined || ONCE in options, delay, entry, timeout)
     }
     const command = this.#xadd(entry, id)
     return this.#caller.deduplicated('the job', 1, timeout, ticket => this.#connection.send(command, ticket)).then(String)
@@ -183,13 +187,30 @@ export class Queue {
     return ['XADD', this.name, 'IDMP', producer, id ?? String(++this.#added), '*', ...entry]
   }
 
-  /** NX detects a repetition only until the job is due, because its name is then free again. */
-  async #addDelayed(name: string, delay: number, entry: Command, timeout: number): Promise<string> {
+  /**
+   * NX detects a repetition only until the job is due, because its name is then free again. ONCE
+   * detects it while the server knows the job, so it is for names that programs do not reuse.
+   */
+  async #addDelayed(name: string, once: boolean, delay: number, entry: Command, timeout: number): Promise<string> {
     const what = `delayed job "${name}"`
     const due = now() + delay
-    const send = (ticket: Ticket) => {
+    const schedule = (condition: string, ticket: Ticket) => {
       const left = Math.min(Math.max(Math.ceil(due - now()), 0), delay)
-      return this.#connection.send(['XQ.SCHEDULE', this.name, name, 'NX', 'IN', String(left), '*', ...entry], ticket)
+      return this.#connection.send(['XQ.SCHEDULE', this.name, name, condition, 'IN', String(left), '*', ...entry], ticket)
+    }
+    const send = async (ticket: Ticket) => {
+      if (once && now() >= this.#lacksOnceUntil) {
+        try {
+          return await schedule('ONCE', ticket)
+        } catch (error) {
+          if (!isUnsupported(error)) {
+            throw error
+          }
+          ticket.sent = false
+          this.#lacksOnceUntil = now() + LACKS_ONCE_FOR
+        }
+      }
+      return schedule('NX', ticket)
     }
     const { reply, repeated } = await this.#caller.call({ what, timeout, send, resendBefore: () => due })
     if (reply === 1 && repeated && now() >= due) {

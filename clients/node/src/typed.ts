@@ -3,7 +3,7 @@ import { CALL_TIMEOUT } from './caller.js'
 import { PermanentError, textOf, toError } from './errors.js'
 import type { Job } from './job.js'
 import { parseExact, stringifyExact } from './json.js'
-import { check, checkKeys, checkName, checkTimeout } from './options.js'
+import { check, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
 import { preflights } from './preflight.js'
 import type { AddOptions, Queue, ResultOptions } from './queue.js'
 import { JobFailedError, type JobStatus } from './status.js'
@@ -45,10 +45,11 @@ export class ResultDroppedError extends Error {
 /**
  * Adds a job of a type with `queue.add`, and returns its entry ID, or the name of its schedule.
  * `data` is any JSON value, and can contain bigints. Rejects options that the queue cannot honor.
+ * With a `delay`, it adds nothing while `id` finds a job, even one that is due or in the history.
  */
 export async function addTypedJob(queue: Queue, type: string, data: unknown, options: TypedAddOptions = {}): Promise<string> {
   checkKeys('addTypedJob', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout', 'key', 'unique', 'priority'])
-  const { key, unique, priority, ...addOptions } = options
+  const { key, unique, priority, ...addOptions } = { ...options, [ONCE]: true }
   const fields = encodeJob(type, data, options)
   if (key === undefined && unique === undefined && priority === undefined) {
     return queue.add(fields, addOptions)

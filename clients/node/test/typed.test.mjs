@@ -158,6 +158,24 @@ describe('addTypedJob', concurrently, () => {
     assert.equal(await settings('recurring'), 'UNIQUEBY unique')
   })
 
+  test('runs a delayed job once if it is added again after it is done', async t => {
+    const queue = openQueue(t, 'repeated')
+    startWorker(t, 'repeated', { history }, () => encodeResult('charged'))
+    await typedResult(queue, await addTypedJob(queue, 'charge', 0))
+    await typedResult(queue, await addTypedJob(queue, 'charge', 1, { id: 'order-7', delay: 1 }))
+    await addTypedJob(queue, 'charge', 1, { id: 'order-7', delay: history })
+    assert.equal((await queue.counts()).scheduled, 0)
+    await queue.add({ n: 1 }, { id: 'order-7', delay: history }) // add itself lets programs reuse a name
+    assert.equal((await queue.counts()).scheduled, 1)
+  })
+
+  test('adds a delayed job on a server without ONCE', async t => {
+    const url = await startProxy(t, server, [{ command: 'ONCE', reply: '-ERR syntax error' }])
+    const queue = openQueue(t, 'without-once', { url })
+    await addTypedJob(queue, 'mail', 1, { delay: history })
+    assert.equal((await queue.counts()).scheduled, 1)
+  })
+
   test('rejects unique on an old server', async t => {
     const url = await startProxy(t, server, [{ command: 'XQ.ALTER', reply: '-ERR syntax error' }])
     await assert.rejects(addTypedJob(openQueue(t, 'old', { url }), 'mail', 1, { unique: 'u' }), /needs Millrace 0.7/)

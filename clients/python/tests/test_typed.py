@@ -142,6 +142,23 @@ class AddTest(Case):
         self.assertEqual(name, "hourly")
         self.assertEqual(settings(self.name), "UNIQUEBY unique")
 
+    async def test_delayed_job_runs_once_if_it_is_added_again_after_it_is_done(self) -> None:
+        queue = millrace.Queue(self.name, url=url)
+        self.addCleanup(queue.close)
+        self.work(lambda job: encode_result("charged"), history=600)
+        await self.result(await add_typed_job_async(self.queue, "charge", 0))
+        await self.result(await add_typed_job_async(self.queue, "charge", 1, id="order-7", delay=0.001))
+        await add_typed_job_async(self.queue, "charge", 1, id="order-7", delay=3600)
+        add_typed_job(queue, "charge", 1, id="order-7", delay=3600)
+        self.assertEqual(queue.counts().scheduled, 0)
+        queue.add({"n": 1}, id="order-7", delay=3600)  # add itself lets programs reuse a name
+        self.assertEqual(queue.counts().scheduled, 1)
+
+    async def test_delayed_job_is_added_on_a_server_without_once(self) -> None:
+        proxy = self.proxy(on_request=lambda request: request.replace(b"ONCE", b"NONE"))
+        await add_typed_job_async(self.open(url=proxy.url), "mail", 1, delay=3600)
+        self.assertEqual((await self.queue.counts()).scheduled, 1)
+
     async def test_unique_needs_a_current_server(self) -> None:
         proxy = self.proxy(on_request=lambda request: request.replace(b"UNIQUEBY", b"UNKNOWN_"))
         with self.assertRaisesRegex(redis.ResponseError, "needs Millrace 0.7"):

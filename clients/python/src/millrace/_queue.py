@@ -4,7 +4,9 @@ import math
 import os
 import time
 import uuid
-from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Mapping
+from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import partial
 from typing import Any
 
@@ -20,6 +22,23 @@ from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeErr
 from ._slots import UNLIMITED
 from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
 from ._telemetry import load_telemetry, sending, with_trace
+
+LACKS_ONCE_FOR = 60.0  # seconds for which a server that has rejected ONCE is assumed to lack it
+
+_once = ContextVar("once", default=False)
+
+
+@contextmanager
+def adding_once() -> Iterator[None]:
+    """Makes the ID of a delayed job name no other job while the server knows this one.
+
+    It is not a keyword of add, because the subclasses of released programs would reject one.
+    """
+    token = _once.set(True)
+    try:
+        yield
+    finally:
+        _once.reset(token)
 
 
 def _recurrence(
@@ -67,6 +86,7 @@ class AsyncQueue:
         self._producer = uuid.uuid4().hex
         self._adds_begun = 0
         self._adds_ended = 0
+        self._lacks_once_until = -math.inf
 
     async def add(
         self,
@@ -90,7 +110,8 @@ class AsyncQueue:
         with sending(self._telemetry, 1) as trace:
             entry: Command = ["*", *with_trace(words, trace)]
             if delay_ms:
-                await self._add_delayed(name, time.monotonic() + delay_ms / 1000, entry, deadline)
+                once = id is None or _once.get()
+                await self._add_delayed(name, once, time.monotonic() + delay_ms / 1000, entry, deadline)
                 return name
             # Forked processes must not displace each other's IDs.
             producer = f"{self._producer}-{os.getpid()}" if id is None else SHARED_PRODUCER
@@ -152,12 +173,25 @@ class AsyncQueue:
         finally:
             self._adds_ended += 1
 
-    async def _add_delayed(self, name: str, due: float, entry: Command, deadline: float) -> None:
-        """NX detects a repetition only until the job is due, because its name is then free again."""
+    async def _add_delayed(self, name: str, once: bool, due: float, entry: Command, deadline: float) -> None:
+        """NX detects a repetition only until the job is due, because its name is then free again.
 
-        def send(limit: float) -> Awaitable[Any]:
+        ONCE detects it while the server knows the job, so it is for names that programs do not reuse.
+        """
+
+        def schedule(condition: str, limit: float) -> Awaitable[Any]:
             left = max(0, math.ceil((due - time.monotonic()) * 1000))
-            return self._link.call(["XQ.SCHEDULE", self.name, name, "NX", "IN", left, *entry], limit)
+            return self._link.call(["XQ.SCHEDULE", self.name, name, condition, "IN", left, *entry], limit)
+
+        async def send(limit: float) -> Any:
+            if once and time.monotonic() >= self._lacks_once_until:
+                try:
+                    return await schedule("ONCE", limit)
+                except redis.ResponseError as error:
+                    if not is_unsupported(error):
+                        raise
+                    self._lacks_once_until = time.monotonic() + LACKS_ONCE_FOR
+            return await schedule("NX", limit)
 
         async def safe_until(_: float) -> float:
             return due

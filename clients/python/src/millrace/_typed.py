@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 from ._job import JSON, Duration, Job, PermanentError, PicklableError, check, check_name, check_timeout, milliseconds
 from ._link import run_blocking
 from ._preflight import Preflight
-from ._queue import AsyncQueue, Queue
+from ._queue import AsyncQueue, Queue, adding_once
 from ._results import Dropped
 from ._sender import DEFAULT_TIMEOUT
 from ._status import JobFailedError, JobStatus
@@ -62,13 +62,15 @@ def add_typed_job(
     data is any JSON value. Jobs with the same key run in order, if the workers have order_by="key". Higher
     priorities, from 0 to 255, run first, if they have priority_by="priority". With unique, no job is added while
     another of the same type with that value waits. Raises ValueError for options that the queue cannot honor.
+    With a delay, it adds nothing while id finds a job, even one that is due or in the history.
     """
     _reject(queue, AsyncQueue, "add_typed_job_async")
     fields = _encode_job(type, data, key, unique, priority)
     _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = run_blocking(_preflight(queue._queue, fields, timeout))
-    return queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
+    with adding_once():
+        return queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
 
 
 async def add_typed_job_async(
@@ -92,7 +94,8 @@ async def add_typed_job_async(
     _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = await _preflight(queue, fields, timeout)
-    return await queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
+    with adding_once():
+        return await queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
 
 
 def parse_typed_job(job: Job) -> TypedJob:
