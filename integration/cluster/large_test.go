@@ -147,9 +147,9 @@ func TestTwentyOneNodesStart(t *testing.T) {
 	}
 }
 
-// busyLoops leaves a process of the lowest priority about a thousandth of a core.
+// busyLoops leaves a process of the lowest priority less than a thousandth of a core.
 func busyLoops(t *testing.T, d time.Duration) {
-	const perCore = 12
+	const perCore = 40
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
 	var loops sync.WaitGroup

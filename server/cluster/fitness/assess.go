@@ -74,6 +74,7 @@ type Node struct {
 	delay, usualDelay time.Duration
 	peak              peak
 	starved           time.Duration // see observeDelays
+	presumed          bool          // no report has confirmed starved
 	probation         probation
 	pauses            pauses
 	connected         time.Time // since when it has had a responsive link; zero if it has none

@@ -2,6 +2,7 @@ package fitness_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -146,6 +147,24 @@ func TestLinkThatNeverCalmsDownIsFlapping(t *testing.T) {
 	w.in.Reports[1].Links[2] = fitness.LinkReport{Timing: fitness.Timing{Sustained: ms, Pending: 2 * time.Second}, Out: true, In: true}
 	if got := w.pass(10 * time.Second).String(); got != "EER" || w.Links[fitness.PairOf(1, 2)].Condition != fitness.Flapping {
 		t.Errorf("got %s with %+v", got, w.Links)
+	}
+}
+
+// Under severe starvation, a node's connections come up one by one, and no report arrives for many seconds.
+func TestDelayedNodeWithoutReportsAwaitsThem(t *testing.T) {
+	for peersDelay, want := range map[time.Duration]bool{8 * time.Second: false, 0: true} {
+		w := newWorld(3).links(0, 1, 2, 3).edit(func(r *fitness.Report) { r.Delay = 8 * time.Second }, 1)
+		reports := maps.Clone(w.in.Reports)
+		w.in.Reports[1].Links[2] = fitness.LinkReport{In: true}
+		w.edit(func(r *fitness.Report) { *r = fitness.Report{} }, 2, 3).pass(20 * time.Second)
+		if l := w.Links[fitness.PairOf(1, 2)]; l.OnProbation || l.Condition.IsFault() {
+			t.Errorf("without reports, the link is %+v", l)
+		}
+		w.in.Reports = reports
+		w.heal().edit(func(r *fitness.Report) { r.Delay = peersDelay }, 2, 3).pass(3 * time.Second)
+		if got := w.Links[fitness.PairOf(1, 2)].OnProbation; got != want {
+			t.Errorf("after peers have reported a delay of %v, OnProbation is %v", peersDelay, got)
+		}
 	}
 }
 

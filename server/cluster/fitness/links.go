@@ -137,6 +137,9 @@ func (l *Link) countInterruption(a, b Node, in *Input) {
 		l.longest = max(l.longest, l.current)
 		l.wentDown = l.wentDown || l.wasUp && !l.Up() && a.boot != 0 && b.boot != 0 // otherwise it may be a restart
 	}
+	if a.presumed {
+		return
+	}
 	if starvation(a, b) > 0 {
 		l.longest, l.wentDown, l.unsteady = 0, false, time.Time{}
 	}
