@@ -15,6 +15,8 @@ const (
 
 const (
 	idleAfter = 250 * time.Millisecond
+	// idleAfterOne applies to a single write on an idle node, which is often the command that starts a job.
+	idleAfterOne = 25 * time.Millisecond
 	// The rates per second above which the load is heavy.
 	heavyWrites = 20_000
 	heavyBytes  = 32 << 20
@@ -47,12 +49,17 @@ func (p *Pacer) readLog() Log {
 // NoteWrites records that a log entry with n commands of clients was applied.
 func (p *Pacer) NoteWrites(n int) {
 	p.writes.Add(uint64(n))
-	p.wroteAt.Store(int64(max(p.now().Sub(p.started), 1)))
+	now := max(p.now().Sub(p.started), 1)
+	before := time.Duration(p.wroteAt.Swap(int64(now)))
+	lasts := idleAfter
+	if n == 1 && (before == 0 || now-before >= idleAfter) {
+		lasts = idleAfterOne
+	}
+	p.idleAt.Store(int64(now + lasts))
 }
 
 func (p *Pacer) isIdle(now time.Time) bool {
-	at := time.Duration(p.wroteAt.Load())
-	return at == 0 || now.Sub(p.started)-at >= idleAfter
+	return now.Sub(p.started) >= time.Duration(p.idleAt.Load())
 }
 
 // Load returns the current load.

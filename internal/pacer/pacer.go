@@ -26,6 +26,7 @@ type Pacer struct {
 
 	writes  atomic.Uint64
 	wroteAt atomic.Int64 // since started; 0 before the first write
+	idleAt  atomic.Int64 // since started
 	log     atomic.Pointer[func() Log]
 	scarce  atomic.Pointer[func() bool]
 	hurried [numJobs]atomic.Int32

@@ -64,6 +64,20 @@ func (n *node) run(d time.Duration, workers ...*worker) (shares []float64) {
 	return shares
 }
 
+// The command that starts a job is a write too.
+func TestSingleWriteIsNoLoad(t *testing.T) {
+	n := newNode()
+	n.writes = 0
+	n.run(time.Second)
+	for i, want := range []pacer.Load{pacer.Idle, pacer.Light, pacer.Light} {
+		n.NoteWrites(1)
+		n.run(100 * ms)
+		if got := n.Load(); got != want {
+			t.Errorf("100 ms after write %d, the load is %d, want %d", i+1, got, want)
+		}
+	}
+}
+
 func TestShares(t *testing.T) {
 	type jobs = []pacer.Job
 	idle := func(n *node) {

@@ -29,7 +29,7 @@ func TestBackupPauses(t *testing.T) {
 		}
 		p := &pace{pacer: pacer.New(time.Now)}
 		p.pacer.WatchScarcity(func() bool { return hurry })
-		p.pacer.NoteWrites(1)
+		p.pacer.NoteWrites(2)
 		if d := took(p); d != 8*4*time.Millisecond {
 			t.Errorf("8 ms of work take %v", d)
 		}
@@ -38,7 +38,7 @@ func TestBackupPauses(t *testing.T) {
 			t.Errorf("without memory for pauses 8 ms of work take %v", d)
 		}
 		fast := &pace{pacer: pacer.New(time.Now), fast: true}
-		fast.pacer.NoteWrites(1)
+		fast.pacer.NoteWrites(2)
 		if d, counted := took(fast), fast.pacer.Usage()[pacer.Backups].Worked; d != 8*time.Millisecond || counted != d {
 			t.Errorf("in a fast backup, 8 ms of work take %v, and count as %v", d, counted)
 		}
