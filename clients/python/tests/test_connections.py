@@ -17,6 +17,11 @@ TLS = f"{tls_port}?ssl_ca_certs={certificate}&ssl_certfile={certificate}&ssl_key
 
 
 class ConnectionTest(Case):
+    async def test_cluster_url_of_the_go_library_is_explained(self):
+        for option in "addr=127.0.0.1:1", "master_name=mymaster":
+            with self.assertRaisesRegex(ValueError, "for a cluster, pass sentinel"):
+                self.open(url=f"{url}?{option}")
+
     async def test_certificate_of_another_host_is_rejected_unless_the_program_opts_out(self):
         other = f"rediss://localhost:{TLS}"
         with self.assertRaisesRegex(redis.RedisError, "TLS failed"):

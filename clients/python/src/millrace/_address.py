@@ -38,6 +38,8 @@ class Address:
         check(isinstance(sentinel, Sentinel | None), "sentinel", "a millrace.Sentinel", type(sentinel))
         pool = redis.ConnectionPool.from_url(check_name("url", url), **_PROTOCOL)
         given = pool.connection_kwargs
+        if given.keys() & {"addr", "master_name"}:
+            raise ValueError("url must name one node, without addr or master_name: for a cluster, pass sentinel")
         self._class: Any = pool.connection_class
         self._options: dict[str, Any] = {"socket_timeout": REPLY_TIMEOUT, "socket_connect_timeout": CONNECT_TIMEOUT}
         if self._class is redis.SSLConnection:  # before version 6, redis-py accepts a certificate for any host
