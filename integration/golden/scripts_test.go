@@ -28,7 +28,7 @@ type scriptLog struct {
 
 var scriptLogs = []scriptLog{
 	{"0.2.0", "0.2.0", 2}, {"0.2.0", "0.3.0", 2}, {"0.3.0", "0.3.0", 3}, {"0.4.0", "0.4.0", 4}, {"0.5.0", "0.5.0", 5}, {"0.6.0", "0.6.0", 6},
-	{"0.7.0", "0.7.0", 7},
+	{"0.7.0", "0.7.0", 7}, {"0.8.0", "0.8.0", 8},
 }
 
 func (l scriptLog) name() string { return fmt.Sprintf("%s-level-%d", l.writer, l.level) }
