@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"slices"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -54,6 +56,32 @@ func knowsName(s *keyspace.StreamValue, name string) bool {
 	return known
 }
 
+// findsJob reports whether XQ.JOB finds a job by a name, in any group that may run it. The name itself is pruned later.
+func findsJob(c *Call, s *keyspace.StreamValue, name string) bool {
+	query := jobQuery{byName: true, name: []byte(name)}
+	runners, _ := runnersOf(s)
+	return slices.ContainsFunc(runners, func(g *groups.Group) bool { return query.find(c, s, g).State != groups.JobUnknown })
+}
+
+// runnersOf returns the groups that may run a stream's jobs, and whether they are work queues already.
+func runnersOf(s *keyspace.StreamValue) (runners []*groups.Group, areQueues bool) {
+	var queues, all []*groups.Group
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		all = append(all, g)
+		if g.Policy().Queue() {
+			queues = append(queues, g)
+		}
+		return true
+	})
+	switch {
+	case all == nil:
+		return []*groups.Group{newQueue()}, false
+	case queues == nil: // a worker may be about to set ACKWAIT
+		return all, false
+	}
+	return queues, true
+}
+
 // pruneNamesLater schedules pruneNames, because jobs have finished.
 func pruneNamesLater(c *Call, s *keyspace.StreamValue) {
 	if s.Names().Len() > 0 {
@@ -66,24 +94,10 @@ func pruneNames(c *Call, s *keyspace.StreamValue, added int, t *streamMaintenanc
 	if s.Names().Len() == 0 {
 		return
 	}
-	var queues, all []*groups.Group
-	s.EachGroup(func(_ string, g *groups.Group) bool {
-		all = append(all, g)
-		if g.Policy().Queue() {
-			queues = append(queues, g)
-		}
-		return true
-	})
-	runners := queues
-	switch {
-	case all == nil:
-		runners = []*groups.Group{newQueue()}
-	case queues == nil: // a worker may be about to set ACKWAIT
-		runners = all
-	}
+	runners, areQueues := runnersOf(s)
 	names := s.NamesForWrite()
 	t.records -= names.Prune(t.records, minNamesChecked+groups.NamesChecked*added, func(name string, id streams.ID) bool {
-		if queues == nil && names.Len() > maxEarlyNames {
+		if !areQueues && names.Len() > maxEarlyNames {
 			return true
 		}
 		for _, g := range runners {

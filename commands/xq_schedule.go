@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // XQ.SCHEDULE key name [NX] [ONCE] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
@@ -49,12 +50,13 @@ var xqSchedule = ParsedAt(Command{
 		{Name: "data", Type: "block", Multiple: true, Args: []Argument{{Name: "field", Type: "string"}, {Name: "value", Type: "string"}}},
 	},
 	Arity: -8, Flags: Write | DenyOOM | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:    OneKey(1, "RW", "update"),
-	Class:   Log,
-	Prepare: prepareSchedule,
+	Keys:     OneKey(1, "RW", "update"),
+	Class:    Log,
+	Prepare:  prepareSchedule,
+	Prefetch: prefetchSchedule,
 }, parseSchedule, runXQSchedule, func(c *Call, o scheduleOptions) bool {
 	s, known := c.quietStream(c.Args[1])
-	return known && s != nil && o.isRepeated(s)
+	return known && s != nil && o.isRepeated(c, s)
 })
 
 const (
@@ -227,6 +229,18 @@ func prepareSchedule(args [][]byte, now int64) ([][]byte, error) {
 	return slices.Concat(args[:end], [][]byte{[]byte(resolvedOption), resolved}, args[end:]), nil
 }
 
+// prefetchSchedule loads the job that ONCE looks up.
+func prefetchSchedule(t *Prefetcher, args [][]byte) {
+	if !hasOnce(args) {
+		return
+	}
+	if s := t.stream(args[1]); s != nil {
+		if id, ok := s.Names().Get(string(args[2])); ok {
+			t.one(s, id, streams.PackEntries)
+		}
+	}
+}
+
 func runXQSchedule(c *Call, o scheduleOptions) error {
 	if err := checkFormerSchedule(c, c.Args); err != nil { // an older version logged it in a transaction
 		return err
@@ -240,7 +254,7 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 	}
 	var old *scheduled.Entry
 	if s != nil {
-		if o.isRepeated(s) {
+		if o.isRepeated(c, s) {
 			c.Out = wire.AppendInt(c.Out, 0)
 			return nil
 		}
@@ -270,11 +284,11 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 }
 
 // isRepeated reports whether NX or ONCE keeps the entry from being scheduled.
-func (o *scheduleOptions) isRepeated(s *keyspace.StreamValue) bool {
+func (o *scheduleOptions) isRepeated(c *Call, s *keyspace.StreamValue) bool {
 	if o.onlyNew && s.Scheduled().Get(o.Name) != nil {
 		return true
 	}
-	return o.once && knowsName(s, o.Name)
+	return o.once && findsJob(c, s, o.Name)
 }
 
 // keepsDueOf reports whether the entry inherits the due time of old, which may be nil.
