@@ -47,7 +47,10 @@ func (s *state) snapshotLocked() (*snapshot, error) {
 // headLocked encodes the first section of a snapshot, which holds the partition's own metadata.
 func (s *state) headLocked() (kind uint8, body []byte) {
 	kind = sectionPartition
-	if level := s.level.applied.Load(); level > feature.First { // at feature.First, keep the format that version 0.1.0 can read
+	level := s.level.applied.Load()
+	// At feature.First, keep the format that version 0.1.0 can read. The target of a split begins at that level
+	// too, and can have sessions or a clock step before its level is raised.
+	if level > feature.First || len(s.sessions.current) > 0 || s.steps.count > 0 {
 		switch {
 		case s.steps.count > 0:
 			kind, body = sectionStepped, s.sessions.appendTo(s.terms.appendTo(s.steps.appendTo(nil)))
