@@ -92,3 +92,25 @@ func TestOnlyLoggedScriptsOfLevel7SeeAReceivedJobAsWaiting(t *testing.T) {
 		}
 	}
 }
+
+// Until the next step of maintenance, the group has yet to queue the entries that its filter had skipped.
+func TestWaitingJobsAreCountedExactlyOnceTheFilterIsRemoved(t *testing.T) {
+	const script = "return redis.call('xq.jobs', 'jobs', 'g')[4]"
+	for level, inScript := range map[uint32]string{7: ":4\r\n", feature.ExactWaiting: ":3\r\n"} {
+		m := &queueMachine{applier: applierAt(level)}
+		m.expect(t, `
+			XGROUP CREATE jobs g 0 MKSTREAM
+			XQ.SET jobs GROUP g ACKWAIT 600000 ORDERBY k FILTER is good
+			XADD jobs 1 k a is good
+			XADD jobs 2 k a is good
+			XADD jobs 3 k b is other
+			XADD jobs 4 k c is good
+			XADD jobs 5 k d is other
+			XREADGROUP GROUP g c STREAMS jobs >
+			XACK jobs g 4 => 1
+			XQ.SET jobs GROUP g ACKWAIT 600000 ORDERBY k`)
+		if got := m.applier.do("EVAL", script, "1", "jobs"); got != inScript {
+			t.Errorf("level %d: a script counts %q waiting jobs, want %q", level, got, inScript)
+		}
+	}
+}

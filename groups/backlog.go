@@ -17,12 +17,17 @@ func Undelivered(g *Group, s *streams.Stream) streams.Part {
 	if a := &g.rules.ahead; g.rules.upgraded && a.resort.running && a.skipped.rows > 0 {
 		return all // skipped entries may match the new filter
 	}
-	queued := &g.rules.ahead.queued
-	n := s.CountAfter(g.last) + uint64(queued.rows-queued.countBelow(idKey(s.FirstID())))
+	n := countUnskipped(g, s)
 	if n >= all.Entries {
 		return all
 	}
 	return streams.Part{Entries: n, Bytes: all.Bytes / int64(all.Entries) * int64(n)}
+}
+
+// countUnskipped returns how many entries a group with Rules has queued, or has yet to examine.
+func countUnskipped(g *Group, s *streams.Stream) uint64 {
+	queued := &g.rules.ahead.queued
+	return s.CountAfter(g.last) + uint64(queued.rows-queued.countBelow(idKey(s.FirstID())))
 }
 
 // Blocked returns how many undelivered entries are in sub-queues that cannot deliver, because of

@@ -24,6 +24,8 @@ type JobLister struct {
 	Group      *Group
 	Stream     *streams.Stream
 	Now, Began int64
+	// Exact makes Count visit the runs that a former filter has skipped, instead of returning an upper bound.
+	Exact bool
 }
 
 // Ascend calls fn for the candidates after a position, in order, until it returns false. They include all jobs in the
@@ -149,19 +151,23 @@ func (l JobLister) descendFinished(state JobState, before JobPosition, visit job
 // JobCounts is the number of jobs in each state.
 type JobCounts [JobScheduled + 1]int64
 
-// CountCost returns an upper bound for the number of pending entries and records that Count visits.
+// CountCost returns an upper bound for the number of pending entries, records and runs that Count visits.
 func (l JobLister) CountCost() int {
 	g := l.Group
+	cost := g.Len()
 	if r := g.records; r != nil && g.LastID().Less(r.highest) {
-		return g.Len() + r.finished.rows
+		cost += r.finished.rows
 	}
-	return g.Len()
+	if l.countsSkipped() {
+		cost += g.rules.ahead.skipped.rows
+	}
+	return cost
 }
 
 // Count returns how many jobs Group.Job finds in each state. With a filter, the number of waiting jobs is an upper bound.
 func (l JobLister) Count() (n JobCounts) {
-	g, s := l.Group, l.Stream
-	n[JobWaiting] = int64(Undelivered(g, s).Entries)
+	g := l.Group
+	n[JobWaiting] = int64(l.undelivered())
 	g.Ascend(streams.MinID, func(p Pending) bool {
 		state := g.stateOf(p, l.Now, l.Began)
 		if !g.Aborted(p.ID) && (state == JobRunning || l.mayExist(p.ID)) {
@@ -175,6 +181,26 @@ func (l JobLister) Count() (n JobCounts) {
 	if g.records != nil {
 		l.countFinished(&n)
 	}
+	return n
+}
+
+// countsSkipped reports whether skipped runs await their delivery, because the filter was just removed.
+func (l JobLister) countsSkipped() bool {
+	r := l.Group.rules
+	return l.Exact && r != nil && r.filter == nil && r.ahead.resort.running && r.ahead.skipped.rows > 0
+}
+
+func (l JobLister) undelivered() uint64 {
+	g, s := l.Group, l.Stream
+	if !l.countsSkipped() {
+		return Undelivered(g, s).Entries
+	}
+	n := countUnskipped(g, s)
+	g.rules.ahead.skipped.ascend(key{}, func(run *row) bool {
+		before, _ := run.id(2).Prev() // no entry has the lowest ID
+		n += s.CountAfter(before) - s.CountAfter(run.id(0))
+		return true
+	})
 	return n
 }
 

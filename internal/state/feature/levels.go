@@ -117,4 +117,5 @@ const (
 	DeletedParked    = 8 // A parked job ends when its entry is deleted, and a deleted job is not parked.
 	BoundedSteps     = 8 // No step of maintenance grows with the state, and the leader chooses its length.
 	ReceivedJobs     = 8 // In a script, XQ.JOB with ORNEW does not report a job as waiting if another group has received it.
+	ExactWaiting     = 8 // XQ.JOBS counts the waiting jobs exactly as soon as a FILTER is removed.
 )
