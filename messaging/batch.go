@@ -43,6 +43,9 @@ func (b *batcher) add(ctx context.Context, m Message) error {
 	}
 	c.msgs = append(c.msgs, m)
 	full := len(c.msgs) >= b.size
+	if full {
+		b.next = nil
+	}
 	b.mu.Unlock()
 	if full {
 		b.call(c)

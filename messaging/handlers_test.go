@@ -142,6 +142,25 @@ func TestBatchProducerReportsEachOutcome(t *testing.T) {
 }
 
 // A batch handler receives several messages together, and its error applies to each of them.
+func TestBatchNeverExceedsItsSize(t *testing.T) {
+	const size = 2
+	handle := messaging.Batch(size, time.Millisecond, func(_ context.Context, msgs []messaging.Message) error {
+		if len(msgs) > size {
+			t.Errorf("a batch has %d messages", len(msgs))
+		}
+		return nil
+	})
+	var callers sync.WaitGroup
+	for range 64 {
+		callers.Go(func() {
+			for range 500 {
+				_ = handle(t.Context(), messaging.Message{}) // f never fails
+			}
+		})
+	}
+	callers.Wait()
+}
+
 func TestBatchOfMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, messaging.Message{ID: "a"}, messaging.Message{ID: "b"}, messaging.Message{ID: "c"})
