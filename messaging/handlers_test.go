@@ -141,7 +141,6 @@ func TestBatchProducerReportsEachOutcome(t *testing.T) {
 	})
 }
 
-// A batch handler receives several messages together, and its error applies to each of them.
 func TestBatchNeverExceedsItsSize(t *testing.T) {
 	const size = 2
 	handle := messaging.Batch(size, time.Millisecond, func(_ context.Context, msgs []messaging.Message) error {
@@ -161,6 +160,7 @@ func TestBatchNeverExceedsItsSize(t *testing.T) {
 	callers.Wait()
 }
 
+// A batch handler receives several messages together, and its error applies to each of them.
 func TestBatchOfMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, messaging.Message{ID: "a"}, messaging.Message{ID: "b"}, messaging.Message{ID: "c"})

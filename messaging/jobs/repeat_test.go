@@ -31,47 +31,48 @@ func (r *scheduleRecorder) ProcessHook(next redis.ProcessHook) redis.ProcessHook
 	}
 }
 
-// A node that was frozen runs the commands in its socket buffers when it resumes.
-func TestLateCopyOfADelayedJobIsIgnored(t *testing.T) {
+// onStreamAndTopic runs a test on each kind of queue.
+func onStreamAndTopic(t *testing.T, test func(*testing.T, *fixture)) {
 	t.Parallel()
 	for name, setup := range map[string][]string{"stream": nil, "topic": {"XQ.TOPIC jobs SHARDS 4 KEY key"}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newFixture(t, setup...)
-			sent := new(scheduleRecorder)
-			s.Broker().Client().AddHook(sent)
-			s.work(echo.Handle(echoes))
-			s.wantResult(s.add(echo, "first"), "first")
-			id := s.add(echo, "later", jobs.Options{Delay: time.Minute})
-			s.server.Advance(time.Minute)
-			s.wantResult(id, "later")
-			must.OK(t, s.Broker().Client().Do(t.Context(), sent.commands[0]...).Err())
-			if counts := must.Get(s.Counts(t.Context()))(t); counts.Scheduled != 0 {
-				t.Errorf("the job is scheduled again: %+v", counts)
-			}
+			test(t, newFixture(t, setup...))
 		})
 	}
 }
 
+// A node that was frozen runs the commands in its socket buffers when it resumes.
+func TestLateCopyOfADelayedJobIsIgnored(t *testing.T) {
+	onStreamAndTopic(t, func(t *testing.T, s *fixture) {
+		sent := new(scheduleRecorder)
+		s.Broker().Client().AddHook(sent)
+		s.work(echo.Handle(echoes))
+		s.wantResult(s.add(echo, "first"), "first")
+		id := s.add(echo, "later", jobs.Options{Delay: time.Minute})
+		s.server.Advance(time.Minute)
+		s.wantResult(id, "later")
+		must.OK(t, s.Broker().Client().Do(t.Context(), sent.commands[0]...).Err())
+		if counts := must.Get(s.Counts(t.Context()))(t); counts.Scheduled != 0 {
+			t.Errorf("the job is scheduled again: %+v", counts)
+		}
+	})
+}
+
 func TestRepeatedAddOfADelayedJobRunsItOnce(t *testing.T) {
-	t.Parallel()
-	for name, setup := range map[string][]string{"stream": nil, "topic": {"XQ.TOPIC jobs SHARDS 4 KEY key"}} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := newFixture(t, setup...)
-			s.work(echo.Handle(echoes))
-			s.wantResult(s.add(echo, "first"), "first")
-			options := jobs.Options{ID: "order-7", Delay: time.Minute}
-			id := s.add(echo, "charge", options)
-			s.server.Advance(time.Minute)
-			s.wantResult(id, "charge")
-			s.add(echo, "charge again", options)
-			if counts := must.Get(s.Counts(t.Context()))(t); counts.Scheduled != 0 {
-				t.Fatalf("the job is scheduled again: %+v", counts)
-			}
-			s.wantResult(id, "charge")
-		})
-	}
+	onStreamAndTopic(t, func(t *testing.T, s *fixture) {
+		s.work(echo.Handle(echoes))
+		s.wantResult(s.add(echo, "first"), "first")
+		options := jobs.Options{ID: "order-7", Delay: time.Minute}
+		id := s.add(echo, "charge", options)
+		s.server.Advance(time.Minute)
+		s.wantResult(id, "charge")
+		s.add(echo, "charge again", options)
+		if counts := must.Get(s.Counts(t.Context()))(t); counts.Scheduled != 0 {
+			t.Fatalf("the job is scheduled again: %+v", counts)
+		}
+		s.wantResult(id, "charge")
+	})
 }
 
 func TestDelayedJobNeedsNoLevel8(t *testing.T) {
