@@ -102,7 +102,6 @@ type Call struct {
 	inScript     bool           // the command is called from a script
 	slots        hashslot.Range // the partition's slots
 	sharding     *keyspace.Sharding
-	unfinished   unfinished     // nil unless Applying
 	fenced       bool           // see checkFence
 	view         *keyspace.View // set if a script runs on a snapshot view
 	skipsExpired bool           // treat expired keys as missing; for reads that cannot wait for the deletion to be logged (within a log entry, or on a view)

@@ -174,7 +174,7 @@ func (m *Machine) applying(r *Request, out []byte) *Call {
 	c := &m.call
 	m.prepare(c, r, m.time, out)
 	c.rules020 = m.rules020
-	c.Applying, c.effects, c.unfinished = true, &m.effects, m.unfinished
+	c.Applying, c.effects = true, &m.effects
 	c.packs.mayWait, c.packs.tolerant = true, true
 	c.packs.lost, c.packs.scriptRead = m.lost, &m.scriptRead
 	return c

@@ -64,21 +64,14 @@ const (
 // resumption is where the work of an earlier step continues.
 type resumption struct {
 	checks   bool
-	consumer int // if checks is set, the position from which large groups are checked for idle consumers
-	retains  bool
-	from     streams.ID // if retains is set, where the retention policy continues
+	consumer int        // if checks is set, the position from which large groups are checked for idle consumers
+	from     streams.ID // where the retention policy continues, or zero
 }
 
-// checksFrom and retainsFrom keep the lowest position of their calls.
+// checksFrom keeps the lowest position of its calls.
 func (r *resumption) checksFrom(consumer int) {
 	if !r.checks || consumer < r.consumer {
 		r.checks, r.consumer = true, consumer
-	}
-}
-
-func (r *resumption) retainsFrom(id streams.ID) {
-	if !r.retains || id.Less(r.from) {
-		r.retains, r.from = true, id
 	}
 }
 
@@ -89,7 +82,7 @@ func (s streamStep) encode() []byte {
 			b = strconv.AppendInt(b, int64(r.consumer), 10)
 		}
 		b = append(b, '/')
-		if r.retains {
+		if !r.from.IsZero() {
 			b = r.from.AppendText(b)
 		}
 		b = append(b, ':')
@@ -109,7 +102,7 @@ func parseStreamStep(arg []byte) (s streamStep, ok bool) {
 		consumer, id, _ := strings.Cut(resume, "/")
 		position, err := strconv.ParseUint(consumer, 10, 31)
 		s.resume.consumer, s.resume.checks = int(position), err == nil
-		s.resume.from, s.resume.retains = streams.ParseID([]byte(id), 0)
+		s.resume.from, _ = streams.ParseID([]byte(id), 0)
 		text = db
 	}
 	var err error

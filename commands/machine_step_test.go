@@ -117,6 +117,49 @@ func TestUnfinishedPassSurvivesARestart(t *testing.T) {
 	}
 }
 
+// Retention removes the trimmed jobs from the groups in steps. Whatever happens after the first one, the others follow.
+func TestTrimmedJobsDoNotStayPending(t *testing.T) {
+	run := func(script string) func(*testing.T, *queueMachine) {
+		return func(t *testing.T, m *queueMachine) { m.expect(t, script) }
+	}
+	for name, interrupt := range map[string]func(*testing.T, *queueMachine){
+		"restart":        func(t *testing.T, m *queueMachine) { m.restore(t) },
+		"rename":         run("RENAME jobs {jobs}old\n~\nRENAME {jobs}old jobs"),
+		"copy":           run("COPY jobs {jobs}copy\nDEL jobs\n~\nRENAME {jobs}copy jobs"),
+		"policy removed": run("XQ.SET jobs"),
+		"policy changed": run("XQ.SET jobs MAXLEN 0 ACKED"),
+		"dump and restore": func(t *testing.T, m *queueMachine) {
+			_, dump, _ := strings.Cut(m.applier.do("DUMP", "jobs"), "\r\n")
+			if reply := m.applier.do("RESTORE", "{jobs}copy", "0", strings.TrimSuffix(dump, "\r\n")); reply != "+OK\r\n" {
+				t.Fatal(reply)
+			}
+			m.expect(t, "RENAME {jobs}copy jobs")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := prepareBacklog(t, feature.Newest, backlogs["trimmed jobs"].prepare)
+			m.nextLogged()
+			m.expect(t, "XLEN jobs => 0")
+			interrupt(t, m)
+			m.allLogged()
+			m.expect(t, backlogs["trimmed jobs"].done)
+		})
+	}
+}
+
+// The later steps of a retention pass remove only the jobs that it has trimmed.
+func TestRetentionPassKeepsLaterJobsPending(t *testing.T) {
+	m := prepareBacklog(t, feature.Newest, backlogs["trimmed jobs"].prepare)
+	m.nextLogged()
+	m.expect(t, "XADD jobs * k trimmed\nXADD jobs * k kept\nXREADGROUP GROUP g c STREAMS jobs >\nXTRIM jobs MAXLEN 1")
+	m.allLogged()
+	m.expect(t, `XINFO GROUPS jobs => "pending", 2,`)
+	m.restore(t)
+	m.allLogged()
+	m.expect(t, `XINFO GROUPS jobs => "pending", 2,`)
+}
+
 func TestEarlierLevelKeepsItsSteps(t *testing.T) {
 	for name, b := range backlogs {
 		if !b.unbounded {

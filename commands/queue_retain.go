@@ -120,35 +120,37 @@ func retentionTrims(r *keyspace.Retention, now int64) (trims []streams.Trim) {
 func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 	pass := retentionPass{c: c, s: s}
 	pass.run(name)
-	if pass.left.retains {
-		left := c.unfinished.of(c.DBIndex, string(name))
-		left.retains = true
-		c.unfinished.set(c.DBIndex, name, left)
+	if !pass.rest.IsZero() {
 		s.RequestMaintenance(c.Now)
 	}
 }
 
 // maintainRetention runs a step of the retention policy.
 func maintainRetention(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenance) {
-	pass := retentionPass{c: c, s: s, length: t.length, resume: t.resume}
+	pass := retentionPass{c: c, s: s, length: t.length, from: t.resume.from}
+	if !s.TrimmedBelow().IsZero() {
+		pass.dropTrimmed(topic.Lower(s.TrimmedBelow(), belowEntries(s)))
+		refsDropped(c, name, s)
+	}
 	removed := pass.run(name)
-	t.left.retains, t.left.from = pass.left.retains, pass.left.from
+	t.left.from = pass.rest
 	switch {
-	case pass.left.retains && removed == 0 && s.Retention().Acked:
-		s.RequestMaintenance(t.afterPause(c))
-	case pass.left.retains:
+	case !pass.rest.IsZero() && removed > 0:
 		s.RequestMaintenance(c.Now)
-	case !t.resume.from.IsZero() && s.Retention() != nil: // entries that the pass had kept may be acknowledged by now
+	case !pass.rest.IsZero():
+		s.RequestMaintenance(t.afterPause(c))
+	case !pass.from.IsZero() && s.Retention() != nil: // entries that the pass had kept may be acknowledged by now
 		s.RequestMaintenance(c.Now + retainSeldom)
 	}
 }
 
 // retentionPass is one step of a stream's retention policy.
 type retentionPass struct {
-	c            *Call
-	s            *keyspace.StreamValue
-	length       StepLength
-	resume, left resumption
+	c      *Call
+	s      *keyspace.StreamValue
+	length StepLength
+	from   streams.ID // where the check for acknowledged entries starts
+	rest   streams.ID // where the next step continues it, or zero if it has ended
 }
 
 // run trims the stream, and schedules the next pass.
@@ -168,10 +170,6 @@ func (p *retentionPass) run(name []byte) (removed uint64) {
 		case s.NumGroups() > 0: // without groups, no entry has been acknowledged
 			removed += p.trimAcked(t)
 		}
-	}
-	if !r.Acked && p.resume.retains && removed == 0 {
-		p.dropTrimmed()
-		refsDropped(c, name, s)
 	}
 	if removed > 0 {
 		noteTrimmed(c, name)
@@ -203,18 +201,29 @@ func (p *retentionPass) limit(normal int) int {
 func (p *retentionPass) trimHead(t streams.Trim) (removed uint64) {
 	removed = trimHead(p.c, p.s, t)
 	if removed > 0 {
-		p.dropTrimmed()
+		p.dropTrimmed(belowEntries(p.s))
 	}
 	return removed
 }
 
-// dropTrimmed removes the trimmed entries from the groups.
-func (p *retentionPass) dropTrimmed() {
-	refs := newStreamRefs(p.s)
-	refs.keepsRunning = p.c.Level >= feature.TrimKeepsRunning && p.s.Retention().Keys.Compacts // or a later change of their key could overtake them
-	if !refs.dropBelow((&trimOptions{}).trimmedBelow(p.s), p.limit(maxRetainPending)) {
-		p.left.retainsFrom(streams.MinID)
+// belowEntries returns the ID below which the stream has no entry.
+func belowEntries(s *keyspace.StreamValue) streams.ID { return (&trimOptions{}).trimmedBelow(s) }
+
+// dropTrimmed removes the trimmed entries below an ID from the groups. If some are left for the next step,
+// the stream records that, so that the work survives a restart, a move and a change of the policy.
+func (p *retentionPass) dropTrimmed(below streams.ID) {
+	c, s := p.c, p.s
+	refs := newStreamRefs(s)
+	refs.keepsRunning = c.Level >= feature.TrimKeepsRunning && s.Index() != nil && s.Index().Compacts // or a later change of their key could overtake them
+	if refs.dropBelow(below, p.limit(maxRetainPending)) {
+		s.SetTrimmedBelow(streams.ID{})
+		return
 	}
+	if next, ok := s.LastID().Next(); ok {
+		below = topic.Lower(below, next)
+	}
+	s.SetTrimmedBelow(below)
+	s.RequestMaintenance(c.Now)
 }
 
 func (p *retentionPass) trimAcked(t streams.Trim) uint64 {
@@ -228,11 +237,11 @@ func (p *retentionPass) trimAcked(t streams.Trim) uint64 {
 	case c.packs.lost.declared(): // retentionMeetsLoss has checked only a trim from the head
 		part.MaxVisited = math.MaxUint64
 	default:
-		part.From = p.resume.from
+		part.From = p.from
 	}
 	removed, rest := trimPart(c, s, t, part, func(id streams.ID) bool { return !walk.has(id) })
-	if !rest.IsZero() {
-		p.left.retainsFrom(rest)
+	if !rest.IsZero() && (p.rest.IsZero() || rest.Less(p.rest)) {
+		p.rest = rest
 	}
 	return removed
 }

@@ -22,6 +22,7 @@ var xqRestore = Parsed(Command{
 	Forms: []Form{
 		dumpForm("XQ.RESTORE of a stream of version 0.6.0", feature.JobRecords),
 		dumpForm("XQ.RESTORE of a stream of version 0.7.0", feature.KeyedStreams),
+		dumpForm("XQ.RESTORE of a stream of version 0.8.0", feature.BoundedSteps),
 	},
 	Arguments: []Argument{
 		KeyArgument, {Name: "source", Type: "key", KeySpec: 2}, {Name: "serialized-value", Type: "string"},

@@ -205,6 +205,10 @@ func TestGoldenDumpWithNames(t *testing.T) {
 	compareDump(t, "testdata/dump-7.golden", goldenNames(), 7)
 }
 
+func TestGoldenDumpWithTrimmedJobs(t *testing.T) {
+	compareDump(t, "testdata/dump-8.golden", goldenTrimmed(), 8)
+}
+
 func compareDump(t *testing.T, path string, st *keyspace.State, level uint32) {
 	k, _ := st.DB(0).Get(b("jobs"), 0)
 	if *update {

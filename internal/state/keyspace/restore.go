@@ -131,6 +131,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return rs.newIndex(body)
 	case sectionIndexed:
 		return eachPart(body, rs.indexed)
+	case sectionTrimmed:
+		return rs.trimmed(body)
 	case sectionGroup:
 		return rs.newGroup(body)
 	case sectionBlocks:

@@ -41,11 +41,12 @@ const (
 	sectionIndex
 	sectionIndexed
 	sectionScarce
+	sectionTrimmed
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed", "scarce"}
-	if kind < sectionHeader || kind > sectionScarce {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed", "scarce", "trimmed"}
+	if kind < sectionHeader || kind > sectionTrimmed {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]

@@ -180,6 +180,9 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 	if err == nil && v.index != nil {
 		err = s.index(v.index)
 	}
+	if err == nil {
+		err = s.trimmed(v)
+	}
 	if err != nil {
 		return err
 	}

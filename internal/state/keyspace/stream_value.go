@@ -28,6 +28,7 @@ type StreamValue struct {
 	scheduled     scheduled.Entries
 	names         groups.JobNames // of the unfinished jobs that schedules have added
 	index         *keyed.Index    // nil without UNIQUEBY and COMPACTBY
+	trimmedBelow  streams.ID      // see TrimmedBelow
 	requestedAt   int64           // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64           // its time in the database's maintenance queue; 0 if it is not queued
 	outdated      bool            // a group needs an upgrade
@@ -65,7 +66,7 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
 		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), names: s.names.Clone(),
-		index: s.index.Clone(), requestedAt: s.requestedAt,
+		index: s.index.Clone(), trimmedBelow: s.trimmedBelow, requestedAt: s.requestedAt,
 	}
 }
 
