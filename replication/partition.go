@@ -48,7 +48,7 @@ type Partition struct {
 	skipper     skipper
 
 	follows atomic.Bool   // the partition is a standby that applies another cluster's log
-	fresh   bool          // the log was empty when Start returned
+	fresh   bool          // the log was empty when Start or Ready returned
 	ready   atomic.Bool   // this replica has applied all that was acknowledged before its start
 	stop    chan struct{} // closed by Stop
 	ending  chan struct{} // closed by End

@@ -181,7 +181,7 @@ func (p *Partition) raftConfig(id raft.ServerID) *raft.Config {
 	return conf
 }
 
-// Fresh reports, after Start, whether the log was empty.
+// Fresh reports whether the log was empty. Call it only after Start or Ready has returned.
 func (p *Partition) Fresh() bool { return p.fresh }
 
 // HasRunCommands reports whether any applied log entry has had a command.

@@ -54,7 +54,7 @@ func TestNewClusterWaitsForAMajorityOfItsList(t *testing.T) {
 func (w *world) startListed(late int) {
 	w.grow(5)
 	w.parts, w.compareEvery = 4, time.Minute
-	w.tune = func(c *config.Config) { c.Join = "n0:7000,n1:7000,n2:7000,n3:7000,n4:7000" }
+	w.tune = func(c *config.Config) { c.Join, c.StreamNodeMaxEntries = "n0:7000,n1:7000,n2:7000,n3:7000,n4:7000", 7 }
 	for i, m := range w.members {
 		if i >= late {
 			m.diskDelay.Store(int64(hang))
@@ -84,6 +84,12 @@ func TestNewClusterStartsInItsFinalShape(t *testing.T) {
 		for partition := 1; partition < w.parts; partition++ {
 			if n := len(w.trace.matches(fmt.Sprintf(`partition=%d step=promote`, partition))); n < 2 || n > 3 {
 				w.t.Errorf("partition %d has promoted %d nodes", partition, n)
+			}
+		}
+		for i := range w.members {
+			must.OK(w.t, w.members[i].ready())
+			if reply, err := w.ask(i, "CONFIG", "GET", "stream-node-max-entries"); !strings.Contains(fmt.Sprint(reply), "7") {
+				w.t.Errorf("node %d has the setting %v (%v), want 7", i, reply, err)
 			}
 		}
 		must.OK(w.t, w.heal())
