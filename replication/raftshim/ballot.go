@@ -109,13 +109,21 @@ func (sh *Shim) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args
 	if err != nil || !resp.Granted && resp.Term <= args.Term {
 		return err // a leader may exist, and advancing to a later term would make it step down
 	}
+	if !resp.Granted && !sh.old.settled.Load() { // the later term may have a leader too, which the next pre-vote shows
+		return sh.campaignAfter(resp.Term)
+	}
 	upto := sh.leaveOldTerms(resp.Term)
 	again := resp.Granted && sh.advancesToLaterTerm(args) // a rejection carries a later term itself, which Raft adopts
 	if !again && (upto == 0 || resp.Granted && args.Term > upto) {
 		return nil
 	}
-	if resp.Term > upto {
-		sh.advanceTerm(resp.Term) // the other replica has advanced to this term
+	return sh.campaignAfter(resp.Term)
+}
+
+// campaignAfter aborts an election, and starts the next one after the term of another replica.
+func (sh *Shim) campaignAfter(term uint64) error {
+	if term > sh.old.upto.Load() {
+		sh.advanceTerm(term)
 	}
 	_ = sh.campaign() // it fails only for invalid timeouts, and this one is valid
 	return errOldTerm

@@ -18,8 +18,9 @@ import (
 // therefore advances to a term that no replica has ever used before it takes part in an election. Raft can then distinguish the two
 // histories. The history that began later wins, because its last term is higher.
 type oldTerms struct {
-	left sync.Once     // advances to an unused term once; also marked done when a leader is seen, because its term is safe
-	upto atomic.Uint64 // the last term that this replica must not vote in, or 0 if it has seen a leader since startup
+	left    sync.Once     // advances to an unused term once; also marked done when a leader is seen, because its term is safe
+	settled atomic.Bool   // left is done
+	upto    atomic.Uint64 // the last term that this replica must not vote in, or 0 if it has seen a leader since startup
 }
 
 // A term chosen at startup consists of the time in milliseconds, followed by randomBits random bits.
@@ -39,7 +40,7 @@ func NewerTerm(term uint64, now time.Time) uint64 {
 // term. A concurrent leaveOldTerms has no effect on Raft, which knows a leader. The replica must then be able to campaign from the
 // leader's term.
 func (sh *Shim) MetLeader() {
-	sh.old.left.Do(func() {})
+	sh.old.left.Do(func() { sh.old.settled.Store(true) })
 	if sh.old.upto.Load() != 0 {
 		sh.old.upto.Store(0)
 	}
@@ -49,6 +50,7 @@ func (sh *Shim) MetLeader() {
 // of another replica. It returns the term that it advanced to, or 0 if the replica has seen a leader.
 func (sh *Shim) leaveOldTerms(other uint64) uint64 {
 	sh.old.left.Do(func() {
+		sh.old.settled.Store(true)
 		if broken.Is(broken.OldTermReused) {
 			return
 		}

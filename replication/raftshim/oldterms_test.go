@@ -16,8 +16,9 @@ import (
 // asked is a transport whose replica asks for votes. The test answers.
 type asked struct {
 	*byHand
-	before func(*raft.RequestPreVoteRequest) raft.RequestPreVoteResponse
-	votes  atomic.Int32 // requests for a vote
+	before    func(*raft.RequestPreVoteRequest) raft.RequestPreVoteResponse
+	votes     atomic.Int32  // requests for a vote
+	firstTerm atomic.Uint64 // of the first one
 }
 
 func (a *asked) RequestPreVote(_ raft.ServerID, _ raft.ServerAddress, r *raft.RequestPreVoteRequest, answer *raft.RequestPreVoteResponse) error {
@@ -27,6 +28,7 @@ func (a *asked) RequestPreVote(_ raft.ServerID, _ raft.ServerAddress, r *raft.Re
 
 func (a *asked) RequestVote(_ raft.ServerID, _ raft.ServerAddress, r *raft.RequestVoteRequest, answer *raft.RequestVoteResponse) error {
 	a.votes.Add(1)
+	a.firstTerm.CompareAndSwap(0, r.Term)
 	*answer = raft.RequestVoteResponse{Term: r.Term}
 	return nil
 }
@@ -61,6 +63,46 @@ func TestReplicaThatMetItsLeaderLateStands(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		if transport.votes.Load() == 0 {
 			t.Error("it does not stand though its leader is gone")
+		}
+		if err := p.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A starting replica cannot reach the leader, which was elected several terms after its own. A
+// later term on this replica would depose the first leader that reaches it.
+func TestReplicaThatMissedElectionsAcceptsTheirLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const term = 7
+		transport := &asked{byHand: newByHand()}
+		transport.before = func(*raft.RequestPreVoteRequest) raft.RequestPreVoteResponse {
+			return raft.RequestPreVoteResponse{Term: term}
+		}
+		p := openByHand(t, vfs.NewMem(), transport, 500*time.Millisecond)
+		time.Sleep(5 * time.Second)
+		if r := transport.heartbeat("2", term).Response.(*raft.AppendEntriesResponse); !r.Success {
+			t.Errorf("it rejects the leader of term %d with term %d", term, r.Term)
+		}
+		if err := p.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A starting replica may have voted in the term that it learns from the others, and in later ones.
+func TestReplicaThatMissedElectionsCampaignsInAnUnusedTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const term = 7
+		unused := uint64(time.Now().UnixMilli())
+		transport := &asked{byHand: newByHand()}
+		transport.before = func(r *raft.RequestPreVoteRequest) raft.RequestPreVoteResponse {
+			return raft.RequestPreVoteResponse{Term: max(r.Term, term), Granted: r.Term > term}
+		}
+		p := openByHand(t, vfs.NewMem(), transport, 500*time.Millisecond)
+		time.Sleep(5 * time.Second)
+		if first := transport.firstTerm.Load(); first < unused {
+			t.Errorf("its first election is in term %d", first)
 		}
 		if err := p.stop(); err != nil {
 			t.Error(err)
