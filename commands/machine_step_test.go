@@ -123,11 +123,12 @@ func TestTrimmedJobsDoNotStayPending(t *testing.T) {
 		return func(t *testing.T, m *queueMachine) { m.expect(t, script) }
 	}
 	for name, interrupt := range map[string]func(*testing.T, *queueMachine){
-		"restart":        func(t *testing.T, m *queueMachine) { m.restore(t) },
-		"rename":         run("RENAME jobs {jobs}old\n~\nRENAME {jobs}old jobs"),
-		"copy":           run("COPY jobs {jobs}copy\nDEL jobs\n~\nRENAME {jobs}copy jobs"),
-		"policy removed": run("XQ.SET jobs"),
-		"policy changed": run("XQ.SET jobs MAXLEN 0 ACKED"),
+		"restart":         func(t *testing.T, m *queueMachine) { m.restore(t) },
+		"rename":          run("RENAME jobs {jobs}old\n~\nRENAME {jobs}old jobs"),
+		"copy":            run("COPY jobs {jobs}copy\nDEL jobs\n~\nRENAME {jobs}copy jobs"),
+		"last ID lowered": run("XSETID jobs 1"),
+		"policy removed":  run("XQ.SET jobs"),
+		"policy changed":  run("XQ.SET jobs MAXLEN 0 ACKED"),
 		"dump and restore": func(t *testing.T, m *queueMachine) {
 			_, dump, _ := strings.Cut(m.applier.do("DUMP", "jobs"), "\r\n")
 			if reply := m.applier.do("RESTORE", "{jobs}copy", "0", strings.TrimSuffix(dump, "\r\n")); reply != "+OK\r\n" {

@@ -26,7 +26,7 @@ const (
 	// because each entry must be checked.
 	maxRetainTrim = 10_000
 	// From feature.BoundedSteps, a pass also checks only about maxRetainChecked entries, and removes only
-	// maxRetainPending trimmed entries from the groups. The next step continues it.
+	// maxRetainPending trimmed entries from the groups for each trim. The next step continues it.
 	maxRetainChecked = 8192
 	maxRetainPending = 2048
 	// retainEvery is the interval at which a stream with MAXAGE is trimmed, in ms. retainSeldom is used instead while unacknowledged
@@ -129,7 +129,7 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 func maintainRetention(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenance) {
 	pass := retentionPass{c: c, s: s, length: t.length, from: t.resume.from}
 	if !s.TrimmedBelow().IsZero() {
-		pass.dropTrimmed(topic.Lower(s.TrimmedBelow(), belowEntries(s)))
+		pass.dropTrimmed(topic.Lower(s.TrimmedBelow(), belowEntries(s))) // XSETID allows new entries below the bound
 		refsDropped(c, name, s)
 	}
 	removed := pass.run(name)
@@ -219,8 +219,8 @@ func (p *retentionPass) dropTrimmed(below streams.ID) {
 		s.SetTrimmedBelow(streams.ID{})
 		return
 	}
-	if next, ok := s.LastID().Next(); ok {
-		below = topic.Lower(below, next)
+	if next, ok := s.LastID().Next(); ok && below == streams.MaxID { // the stream is empty, and later jobs must stay pending
+		below = next
 	}
 	s.SetTrimmedBelow(below)
 	s.RequestMaintenance(c.Now)

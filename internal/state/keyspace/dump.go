@@ -52,7 +52,7 @@ func (k *Key) AppendDump(b []byte) []byte {
 // WriteDump is like AppendDump, for a value that may not fit into memory. w must not fail.
 func (k *Key) WriteDump(w io.Writer) { k.writeDump(w, packsAsChunks) }
 
-// WriteLive is like WriteDump, but omits the bytes of deleted entries and the progress of maintenance, so it cannot be restored.
+// WriteLive is like WriteDump, but omits the bytes of deleted entries and the positions of maintenance scans, so it cannot be restored.
 // Its output is the same for equal values, regardless of which entries are in tiered storage.
 func (k *Key) WriteLive(w io.Writer) { k.writeDump(w, compactedChunks) }
 
