@@ -110,19 +110,19 @@ func (sh *Shim) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args
 		return err // a leader may exist, and advancing to a later term would make it step down
 	}
 	if !resp.Granted && !sh.old.settled.Load() { // the later term may have a leader too, which the next pre-vote shows
-		return sh.campaignAfter(resp.Term)
+		return sh.retryElection(resp.Term)
 	}
 	upto := sh.leaveOldTerms(resp.Term)
 	again := resp.Granted && sh.advancesToLaterTerm(args) // a rejection carries a later term itself, which Raft adopts
 	if !again && (upto == 0 || resp.Granted && args.Term > upto) {
 		return nil
 	}
-	return sh.campaignAfter(resp.Term)
+	return sh.retryElection(resp.Term)
 }
 
-// campaignAfter aborts an election, and starts the next one after the term of another replica.
-func (sh *Shim) campaignAfter(term uint64) error {
-	if term > sh.old.upto.Load() {
+// retryElection starts an election above the term of another replica, and returns the error that aborts the current one.
+func (sh *Shim) retryElection(term uint64) error {
+	if term > sh.old.upto.Load() { // otherwise leaveOldTerms has passed it
 		sh.advanceTerm(term)
 	}
 	_ = sh.campaign() // it fails only for invalid timeouts, and this one is valid

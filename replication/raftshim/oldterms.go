@@ -19,8 +19,8 @@ import (
 // histories. The history that began later wins, because its last term is higher.
 type oldTerms struct {
 	left    sync.Once     // advances to an unused term once; also marked done when a leader is seen, because its term is safe
-	settled atomic.Bool   // left is done
-	upto    atomic.Uint64 // the last term that this replica must not vote in, or 0 if it has seen a leader since startup
+	settled atomic.Bool   // left has been used
+	upto    atomic.Uint64 // the last term that this replica must not vote in, or 0 if it has not advanced, or has seen a leader
 }
 
 // A term chosen at startup consists of the time in milliseconds, followed by randomBits random bits.

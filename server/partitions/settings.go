@@ -58,7 +58,7 @@ func (ss *Settings) Initialize() error {
 	for _, pt := range ss.set.All() {
 		switch {
 		case pt.ID != 0 && ss.set.resharded.Load(): // a partition added by resharding receives the settings with its first slots
-		case ss.set.Solo == nil && !pt.IsReady(): // startup did not wait for it, and its state may lack the settings; see Adopt
+		case ss.set.Solo == nil && !pt.IsReady(): // startup did not wait for it, and its state may lack the settings; see Settings.Adopt
 		case !pt.Fresh():
 			ss.set.o.Live.Adopt(showing(pt.settings()))
 		case ss.set.o.Cluster == nil || pt.Leads():
