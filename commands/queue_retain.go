@@ -272,7 +272,7 @@ func noteTrimmed(c *Call, name []byte) {
 	c.Notify(EventStream, "xtrim", name)
 }
 
-// retainLater schedules a retention pass, because some entries may have become acknowledged by all groups.
+// retainLater schedules a retention pass, because some entries may have become acknowledged by all groups, or may exceed a limit.
 func retainLater(c *Call, s *keyspace.StreamValue) {
 	pruneNamesLater(c, s)
 	if s.Retention() != nil {

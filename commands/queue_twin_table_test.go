@@ -260,6 +260,16 @@ var queueRows = []queueRow{
 		XRANGE jobs - + => [["1-0", ["k", "a"]], ["2-0", ["k", "a"]], ["3-0", ["k", "b"]]]
 		XACK jobs g 1-0 => 1
 		XLEN jobs => 2`},
+	{"retention makes room for a redriven entry", "", `
+		XQ.SET jobs MAXLEN 2 ACKED => OK
+		R a => 1-0
+		R a => 2-0
+		XNACK jobs g FATAL IDS 1 1-0 => 1
+		XACK jobs g 2-0 => 1
+		PASS 1000
+		XQ.REDRIVE {jobs}.dead jobs g - + => ["0-0", 1]
+		PASS 1000
+		XRANGE jobs - + => [["1-0", ["k", "a"]], ["3-0", ["k", "b"]]]`},
 	{"dead letters do not go in a circle", "", `
 		XGROUP CREATE {jobs}.dead h 0 MKSTREAM => OK
 		XQ.SET {jobs}.dead GROUP h ACKWAIT 1000 DEADLETTER 1 jobs => OK

@@ -226,6 +226,7 @@ func canReinsert(s *keyspace.StreamValue, l deadLetter) bool {
 // reinsert adds the original entry of a dead letter under its old ID.
 func reinsert(c *Call, k *keyspace.Key, s *keyspace.StreamValue, l deadLetter) {
 	s.PutBack(l.id, l.fields, c.Limits)
+	retainLater(c, s)
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		g.ForgetGone()
 		return true
