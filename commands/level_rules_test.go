@@ -34,6 +34,7 @@ func TestCorrectedRulesWaitForTheirLevel(t *testing.T) {
 		{"ZREMRANGEBYLEX of members with different scores", "ZADD z 1 c 2 a; ZREMRANGEBYLEX z [c +; ZRANGE z 0 -1", "*0", "a", 3},
 		{"XQ.ALTER of a missing group", "XQ.ALTER s GROUP g ACKWAIT 1000 BATCH 2", "NOGROUP", "BATCH needs ORDERBY", 5},
 		{"rawget without a key", "EVAL return(rawget({})) 0", "$-1", "value expected", 5},
+		{"the iterator of ipairs with two wrong arguments", "EVAL return((ipairs({}))(1,{})) 0", "table expected", "number expected", 8},
 		{"XQ.ALTER of a missing stream", "XQ.ALTER missing MAXLEN -1", "no such key", "MAXLEN is 0 or more", 5},
 	} {
 		from := max(row.from, 2)

@@ -138,7 +138,10 @@ func runCompiled(c *Call, s *compiled) error {
 // runLua runs the script and appends what it returns.
 func (r *scriptRun) runLua() error {
 	c := r.call
-	limits := lua.Limits{Steps: maxSteps, Memory: maxMemory, Legacy: c.BelowLevel(feature.Lua030), StrictRawget: !c.BelowLevel(feature.StrictRawget)}
+	limits := lua.Limits{
+		Steps: maxSteps, Memory: maxMemory, Legacy: c.BelowLevel(feature.Lua030),
+		StrictRawget: !c.BelowLevel(feature.StrictRawget), IpairsIndexFirst: !c.BelowLevel(feature.IpairsIndexFirst),
+	}
 	if c.HoldsPartition() {
 		limits.Steps = maxReadSteps
 	}

@@ -118,4 +118,5 @@ const (
 	BoundedSteps     = 8 // No step of maintenance grows with the state, and the leader chooses its length.
 	ReceivedJobs     = 8 // In a script, XQ.JOB with ORNEW does not report a job as waiting if another group has received it.
 	ExactWaiting     = 8 // XQ.JOBS counts the waiting jobs exactly as soon as a FILTER is removed.
+	IpairsIndexFirst = 8 // In a script, the iterator of ipairs reports a wrong index before a wrong table.
 )

@@ -118,13 +118,16 @@ func baseIpairs(c *Call) error {
 
 // ipairsNext is the iterator of ipairs.
 func ipairsNext(c *Call) error {
-	t, err := c.table(1)
-	if err != nil {
-		return err
+	t, tableErr := c.table(1)
+	if tableErr != nil && !c.ipairsIndexFirst {
+		return tableErr
 	}
 	i, err := c.integer(2)
 	if err != nil {
 		return err
+	}
+	if tableErr != nil {
+		return tableErr
 	}
 	if v := t.get(Int(i + 1)); !v.IsNil() {
 		return c.Return(Int(i+1), v)

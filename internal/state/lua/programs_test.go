@@ -65,7 +65,7 @@ func output(t *testing.T, source, name string) string {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if _, err := lua.NewRun(printing(&out), lua.Limits{Steps: 1e9, Memory: 256 << 20, StrictRawget: true}).Do(chunk); err != nil {
+	if _, err := lua.NewRun(printing(&out), lua.Limits{Steps: 1e9, Memory: 256 << 20, StrictRawget: true, IpairsIndexFirst: true}).Do(chunk); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()

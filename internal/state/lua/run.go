@@ -22,21 +22,22 @@ type Run struct {
 	// Host is arbitrary data for the host program and its functions.
 	Host any
 
-	globals      *table
-	library      *Library
-	steps        int64 // remaining steps; if Limits.Watch is set, only those until its next call
-	reserve      int64 // remaining steps that are not yet counted in the field steps
-	watch        func() error
-	limit        int64
-	memory       memory
-	ids          uint32
-	prng         prng
-	legacy       bool
-	strictRawget bool
-	json         jsonSettings
-	texts        *textPool
-	main         *thread
-	current      *thread // the running thread; the others wait for it
+	globals          *table
+	library          *Library
+	steps            int64 // remaining steps; if Limits.Watch is set, only those until its next call
+	reserve          int64 // remaining steps that are not yet counted in the field steps
+	watch            func() error
+	limit            int64
+	memory           memory
+	ids              uint32
+	prng             prng
+	legacy           bool
+	strictRawget     bool
+	ipairsIndexFirst bool
+	json             jsonSettings
+	texts            *textPool
+	main             *thread
+	current          *thread // the running thread; the others wait for it
 }
 
 // Limits bound a run.
@@ -48,6 +49,8 @@ type Limits struct {
 	Legacy bool
 	// StrictRawget makes rawget without a key an error, as in Lua. Releases up to 0.4.0 returned nil.
 	StrictRawget bool
+	// IpairsIndexFirst makes the iterator of ipairs check its index before its table, as in Lua. Releases up to 0.7.0 did the reverse.
+	IpairsIndexFirst bool
 	// Watch, if not nil, is called periodically while the script runs. An error from it aborts the run, and the script cannot catch
 	// it.
 	Watch func() error
@@ -72,7 +75,7 @@ func NewRun(l *Library, limits Limits) *Run {
 	}
 	r.memory.limit, r.json = limits.Memory, jsonDefaults
 	r.prng.seed(limits.Seed)
-	r.legacy, r.strictRawget = limits.Legacy, limits.StrictRawget
+	r.legacy, r.strictRawget, r.ipairsIndexFirst = limits.Legacy, limits.StrictRawget, limits.IpairsIndexFirst
 	r.globals.set(globalsName, r.globals.value())
 	return r
 }

@@ -57,7 +57,8 @@ func TestGeneratedPrograms(t *testing.T) {
 				}
 				continue
 			}
-			if line, differs := firstDifference(untilOverflow(got, comparable(want))); differs && !isUndefined(source, got) {
+			line, differs := firstDifference(untilOverflow(got, comparable(want)))
+			if differs && !isUndefined(source, got) && !dependsOnHost(t, path, source, want) {
 				t.Errorf("-seed=%d: %s\n%s", first+uint64(i), line, numbered(source))
 			}
 		}
@@ -108,6 +109,15 @@ func isUndefined(source, got string) (depends bool) {
 	return depends
 }
 
+// dependsOnHost reports whether lua5.1 prints something else if its C stack starts deeper. An error handler
+// that fails is called again until that stack overflows.
+func dependsOnHost(t *testing.T, path, source, want string) bool {
+	cmd := exec.CommandContext(t.Context(), path, "-")
+	cmd.Stdin = strings.NewReader(fmt.Sprintf("%spcall(run, %s)\n", driver, quoted(source)))
+	out, err := cmd.CombinedOutput()
+	return err == nil && comparable(string(out)) != comparable(want)
+}
+
 // runHere runs a program in this interpreter and returns its output, including any error.
 func runHere(source string) string {
 	var out bytes.Buffer
@@ -115,7 +125,7 @@ func runHere(source string) string {
 	if err != nil {
 		return err.Error() + "\n"
 	}
-	run := lua.NewRun(printing(&out), lua.Limits{Steps: 1e8, Memory: 256 << 20, StrictRawget: true})
+	run := lua.NewRun(printing(&out), lua.Limits{Steps: 1e8, Memory: 256 << 20, StrictRawget: true, IpairsIndexFirst: true})
 	if _, err := run.Do(chunk); err != nil {
 		fmt.Fprintf(&out, "error\t%v\n", err)
 	}
