@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -110,26 +111,47 @@ func TestSwitchesLoseNothing(t *testing.T) {
 	})
 }
 
-// witness sends writes to all nodes of a cluster, and records the send time of the last accepted write.
+const witnessEvery = 200 * time.Millisecond
+
+// witness sends writes to all nodes of a cluster, and records the send times of the accepted writes.
 type witness struct {
-	last    atomic.Int64 // in Unix ns
-	over    chan struct{}
-	running sync.WaitGroup
+	mu       sync.Mutex
+	accepted []time.Time
+	over     chan struct{}
+	running  sync.WaitGroup
 }
 
 func (w *world) witness() *witness {
 	x := &witness{over: make(chan struct{})}
 	for i := range w.nodes {
 		x.running.Go(func() {
-			for ; !isClosed(x.over); time.Sleep(200 * time.Millisecond) {
-				sent := time.Now().UnixNano()
+			for ; !isClosed(x.over); time.Sleep(witnessEvery) {
+				sent := time.Now()
 				if _, err := w.ask(i, "INCR", "witness"); err == nil {
-					x.last.Store(max(x.last.Load(), sent))
+					x.mu.Lock()
+					x.accepted = append(x.accepted, sent)
+					x.mu.Unlock()
 				}
 			}
 		})
 	}
 	return x
+}
+
+// writesSince returns the period in which the cluster accepted writes from a time on. If it rejected writes at that time, the period
+// begins when it resumed.
+func (w *witness) writesSince(t time.Time) (from, to time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	slices.SortFunc(w.accepted, time.Time.Compare)
+	at, _ := slices.BinarySearchFunc(w.accepted, t, time.Time.Compare)
+	if at == len(w.accepted) {
+		return t, t
+	}
+	if resumed := w.accepted[at].Add(-witnessEvery); resumed.After(t) {
+		t = resumed
+	}
+	return t, w.accepted[len(w.accepted)-1]
 }
 
 func (w *witness) stop() {
@@ -175,7 +197,7 @@ func TestNoSplitBrain(t *testing.T) {
 				func() error {
 					w.bucket.set(false, nil)
 					stop()
-					return s.hasAllOfTheLastFile(c, time.Unix(0, old.last.Load()), first, within)
+					return s.hasAllOfTheLastFile(c, old.writesSince, first, within)
 				},
 				func() error {
 					w.bucketDown.Store(true)
@@ -186,14 +208,15 @@ func TestNoSplitBrain(t *testing.T) {
 	})
 }
 
-// hasAllOfTheLastFile checks a newly promoted primary. last is the send time of the last write that the old primary accepted.
-func (w *world) hasAllOfTheLastFile(c *chains, last, first time.Time, within time.Duration) error {
+// hasAllOfTheLastFile checks a newly promoted primary. writesSince describes the old primary, like the method of a witness.
+func (w *world) hasAllOfTheLastFile(c *chains, writesSince func(time.Time) (from, to time.Time), first time.Time, within time.Duration) error {
 	heads, err := w.bucket.heads()
 	if err != nil {
 		return err
 	}
 	took := heads[len(heads)-1].Takeover
-	if took.Count != 1 || !last.Before(first) || last.Sub(took.Has) > within+clockSlack {
+	from, last := writesSince(took.Has)
+	if took.Count != 1 || !last.Before(first) || last.Sub(from) > within+clockSlack {
 		return fmt.Errorf("the old side has taken a change at %v, the new one at %v, after %+v", last, first, took)
 	}
 	return w.until(resumeIn, func() error {
@@ -237,7 +260,11 @@ func TestTakeoverWhilePartitionsChange(t *testing.T) {
 				return s.underFaults(func() error { return s.retryAdmin("already the primary", "PROMOTE") })
 			},
 			s.resumed,
-			func() error { stop(); return s.hasAllOfTheLastFile(c, lost, time.Now(), 12*time.Second) },
+			func() error {
+				stop()
+				untilLost := func(t time.Time) (from, to time.Time) { return t, lost }
+				return s.hasAllOfTheLastFile(c, untilLost, time.Now(), 12*time.Second)
+			},
 			func() error { return errors.Join(s.unplug(0, 1, 2), s.heal(), s.resumed()) },
 			func() error {
 				return errors.Join(s.withMoves(func() error { time.Sleep(4 * time.Second); return nil }), same(resumeIn, s))
@@ -271,7 +298,7 @@ func TestLateReplyGivesNoLease(t *testing.T) {
 			err := errors.Join(s.retryAdmin("already the primary", "PROMOTE", "FORCE"), s.set("promoted", "1"))
 			first := time.Now()
 			time.Sleep(time.Minute)
-			if last := time.Unix(0, old.last.Load()); !last.Before(first) {
+			if _, last := old.writesSince(time.Time{}); !last.Before(first) {
 				return fmt.Errorf("the old side has taken a change at %v, the new one at %v", last, first)
 			}
 			return err
