@@ -34,6 +34,9 @@ const (
 	// delayFactor times a process's delay is attributed to overload: an operation is scheduled several times.
 	delayFactor = 4
 
+	// Disks that have stalled together may resume this far apart.
+	resumeWithin = time.Second
+
 	// A probation is four times as long as the previous one if that ended within maxProbation.
 	minProbation = 45 * time.Second
 	maxProbation = 12 * time.Minute
@@ -75,6 +78,8 @@ type Node struct {
 	peak              peak
 	starved           time.Duration // see observeDelays
 	presumed          bool          // no report has confirmed starved
+	stalled           time.Time     // when its disk was last stalled
+	resuming          bool          // that was less than resumeWithin ago
 	probation         probation
 	pauses            pauses
 	connected         time.Time // since when it has had a responsive link; zero if it has none
@@ -164,7 +169,7 @@ func (in *Input) assessDisk(id uint64, n Node) Node {
 	}
 	switch {
 	case n.Pending-max(n.delay, delayFactor*n.starved) >= StallAfter(in.ElectionTimeout):
-		n.Disk = Stalled
+		n.Disk, n.stalled = Stalled, in.Now
 		if isSlow(n.Pending, reference, n.delay, Healthy) {
 			n.probation.restartUnlessStarved(in.Now, n)
 		}
@@ -176,6 +181,7 @@ func (in *Input) assessDisk(id uint64, n Node) Node {
 	default:
 		n.Disk = Healthy
 	}
+	n.resuming = in.Now.Sub(n.stalled) < resumeWithin
 	n.OnProbation = n.probation.lasts(in.Now)
 	return n
 }

@@ -142,6 +142,17 @@ func TestWhoMayLead(t *testing.T) {
 	}
 }
 
+// After an outage of shared storage, the disks do not resume at the same instant.
+func TestLastDiskToResumeGetsASecond(t *testing.T) {
+	w := newWorld(3).pending(6*time.Second, 1, 2, 3).pass(time.Second).disk(ms, 2, 3)
+	if w.pass(750*ms).Sidelined(1, w.in.Nodes) {
+		t.Error("the node is sidelined right after the other disks have resumed")
+	}
+	if !w.pass(250*ms).Sidelined(1, w.in.Nodes) {
+		t.Error("the node is not sidelined a second later")
+	}
+}
+
 func TestLinkThatNeverCalmsDownIsFlapping(t *testing.T) {
 	w := newWorld(3)
 	w.in.Reports[1].Links[2] = fitness.LinkReport{Timing: fitness.Timing{Sustained: ms, Pending: 2 * time.Second}, Out: true, In: true}

@@ -118,7 +118,8 @@ func (a Assessment) Sidelined(id uint64, voters []uint64) bool {
 	}
 	unusable := []uint64{id}
 	for _, v := range voters {
-		if n, other := a.Nodes[id], a.Nodes[v]; n.Disk == Stalled && slowFactor*max(other.Latency, other.Pending) > n.Pending {
+		n, other := a.Nodes[id], a.Nodes[v]
+		if n.Disk == Stalled && (other.resuming || slowFactor*max(other.Latency, other.Pending) > n.Pending) {
 			unusable = append(unusable, v) // its disk is no better
 		}
 	}
