@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/config"
 )
 
 // placed waits until every partition with slots has no running operation and has three replicas, none of them on the node with the ID
@@ -54,5 +55,43 @@ func TestClusterPlacesItsPartitions(t *testing.T) {
 			}
 			return nil
 		})
+	})
+}
+
+// A merge gives a partition replicas on all nodes again, while its leader is being removed.
+func TestRemovedLeaderLeavesAPartitionThatIsMerged(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	for _, pause := range []time.Duration{0, 20 * time.Millisecond, 100 * time.Millisecond} {
+		simulateWith(t, 1, func(w *world) []string {
+			w.grow(5)
+			w.parts, w.compareEvery = 3, time.Minute
+			defer w.end()
+			return steps(w.form, func() error {
+				ids := w.ids(0, 2, 4)
+				return workload.InOrder(
+					w.adminStep(append([]string{"PLACE", "2"}, ids...)...),
+					sleep(500*time.Millisecond),
+					w.adminStep("REMOVE", ids[0]),
+					sleep(pause),
+					func() error {
+						_, err := w.admin(1, "MERGE", "2")
+						return err
+					},
+				)
+			}, w.members[0].wipe)
+		})
+	}
+}
+
+// The partitions of a standby have no Raft groups that the node could leave.
+func TestNodeIsRemovedFromAStandby(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of the archive")
+	simulateWith(t, 1, func(w *world) []string {
+		w.parts, w.compareEvery = 3, time.Minute
+		w.archives(func(*config.Config) {})
+		s := w.standby("s", nodes)
+		defer w.end()
+		defer s.end()
+		return steps(w.form, w.backedUp, s.form, func() error { return s.adminStep("REMOVE", s.ids(2)[0])() }, s.members[2].wipe)
 	})
 }

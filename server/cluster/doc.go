@@ -20,7 +20,7 @@
 // periodically.
 //
 // A partition may be placed on a subset of the nodes. Its old replicas then stay until all new ones are voters, and until no client
-// needs them (placed.go). A leaving node stays a learner of the meta group until it has no such replica, so that it follows their
+// needs them (placed.go). A leaving node stays a learner of the meta group until it has left all partitions, so that it follows their
 // placement. In a large cluster, some nodes stay learners of the meta group and of partition 0 (learners.go).
 //
 // Invariants:

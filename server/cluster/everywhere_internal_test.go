@@ -40,11 +40,10 @@ func TestEverywhere(t *testing.T) {
 		c.Meta.state.Store(&meta.State{})
 		c.Groups.Add(metaGroup, fixedGroup{committed: with(voter)})
 		c.Groups.Add(1, row.group)
-		if got := c.reconciler.everywhere(2, true); got != row.arrived {
+		if got := c.reconciler.hasJoinedEverywhere(2); got != row.arrived {
 			t.Errorf("%s: arrived: %v", row.name, got)
 		}
-		c.Groups.all.Store(new(c.Groups.groups()[1:]))
-		if got := c.reconciler.everywhere(2, false); got != row.gone {
+		if got := c.reconciler.hasLeft(1, 2); got != row.gone {
 			t.Errorf("%s: gone: %v", row.name, got)
 		}
 	}

@@ -3,10 +3,8 @@ package cluster
 import (
 	"context"
 	"maps"
-	"slices"
 	"time"
 
-	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/cluster/placement"
 )
@@ -32,11 +30,13 @@ func (r *reconciler) placed(ctx context.Context, s *situation, g *group, state *
 	}
 }
 
-// hasNoneOfThePlaced reports whether a node neither has nor is assigned a replica of any partition that is placed on a subset of the
-// nodes.
-func (r *reconciler) hasNoneOfThePlaced(ctx context.Context, state *meta.State, node uint64) bool {
-	if slices.ContainsFunc(state.Layout(), func(p meta.Partition) bool { return p.Nodes != nil && p.On(node) }) {
-		return false
+// hasLeftAllPartitions reports whether a leaving node neither has nor is assigned a replica of any partition.
+func (r *reconciler) hasLeftAllPartitions(ctx context.Context, state *meta.State, node uint64) bool {
+	standby := len(r.c.Groups.groups()) == 1 // its partitions have no Raft groups
+	for _, p := range state.Layout() {
+		if p.Nodes != nil && p.On(node) || p.Nodes == nil && !standby && !r.hasLeft(p.Number+1, node) {
+			return false
+		}
 	}
 	var status Status
 	for _, p := range state.Layout() {
@@ -47,7 +47,7 @@ func (r *reconciler) hasNoneOfThePlaced(ctx context.Context, state *meta.State, 
 			status = r.c.Status(ctx)
 		}
 		at := status.Group(p.Number + 1)
-		if at < 0 || status.Groups[at].Members == nil || slices.ContainsFunc(status.Groups[at].Members, func(m replication.Member) bool { return m.Node == node }) {
+		if at < 0 || !lacks(status.Groups[at].Members, node) {
 			return false
 		}
 	}

@@ -151,8 +151,8 @@ func (r *reconciler) situation(ctx context.Context, g *group, state *meta.State)
 		return there && n.Phase == meta.Leaving || state.Removed(node)
 	}
 	s.held = func(node uint64) bool { return r.c.Links.held(state, node) }
-	if g.number == metaGroup { // a node that leads a placed partition can give it up only if it learns the new placement
-		s.listens = func(node uint64) bool { return !state.Removed(node) && !r.hasNoneOfThePlaced(ctx, state, node) }
+	if g.number == metaGroup { // a node that leads a partition needs the current placement to change its members
+		s.listens = func(node uint64) bool { return !state.Removed(node) && !r.hasLeftAllPartitions(ctx, state, node) }
 	}
 	if p, there := state.Partition(g.number - 1); there && p.Nodes != nil {
 		r.placed(ctx, s, g, state, &p)
@@ -252,10 +252,10 @@ func (r *reconciler) maintain(ctx context.Context, g *group, s *situation, state
 			continue
 		}
 		pace = busyPace
-		if n.Phase == meta.Joining && r.everywhere(n.ID, true) && r.learnerIsClose(ctx, state, n.ID) {
+		if n.Phase == meta.Joining && r.hasJoinedEverywhere(n.ID) && r.learnerIsClose(ctx, state, n.ID) {
 			r.c.Meta.try(ctx, meta.CmdMember, meta.FormatID(n.ID))
 		}
-		if n.Phase == meta.Leaving && r.everywhere(n.ID, false) && r.hasNoneOfThePlaced(ctx, state, n.ID) {
+		if n.Phase == meta.Leaving && r.hasLeft(metaGroup, n.ID) && r.hasLeftAllPartitions(ctx, state, n.ID) {
 			r.c.Meta.try(ctx, meta.CmdForget, meta.FormatID(n.ID))
 		}
 	}
@@ -269,10 +269,10 @@ func (r *reconciler) learnerIsClose(ctx context.Context, state *meta.State, node
 	})
 }
 
-// everywhere reports whether a node is a voter or a permanent learner in every group that spans all nodes or, if joined is false, a
-// member of none. It uses committed configurations, which survive any failure, so an operator may then remove other nodes or delete the
-// node's data directory. The result may be stale, because this node's replicas may lag.
-func (r *reconciler) everywhere(node uint64, joined bool) bool {
+// hasJoinedEverywhere reports whether a node is a voter or a permanent learner in every group that spans all nodes. It uses committed
+// configurations, which survive any failure, so an operator may then remove other nodes. The result may be stale, because this node's
+// replicas may lag.
+func (r *reconciler) hasJoinedEverywhere(node uint64) bool {
 	state := r.c.Meta.State()
 	for _, g := range r.c.Groups.groups() {
 		if p, _ := state.Partition(g.number - 1); p.Nodes != nil {
@@ -280,9 +280,21 @@ func (r *reconciler) everywhere(node uint64, joined bool) bool {
 		}
 		list := g.CommittedMembers()
 		at := slices.IndexFunc(list, func(m replication.Member) bool { return m.Node == node })
-		if len(list) == 0 || joined != (at >= 0) || joined && !list[at].Voter && !slices.Contains(g.learners(state), node) {
+		if at < 0 || !list[at].Voter && !slices.Contains(g.learners(state), node) {
 			return false
 		}
 	}
 	return true
+}
+
+// hasLeft reports whether the committed configuration of a group lacks a node. It returns false while this node has no replica of the
+// group.
+func (r *reconciler) hasLeft(number uint32, node uint64) bool {
+	g := r.c.Groups.group(number)
+	return g != nil && lacks(g.CommittedMembers(), node)
+}
+
+// lacks reports whether a configuration is known, and does not contain a node.
+func lacks(list []replication.Member, node uint64) bool {
+	return len(list) > 0 && !slices.ContainsFunc(list, func(m replication.Member) bool { return m.Node == node })
 }
