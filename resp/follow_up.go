@@ -16,9 +16,12 @@ import (
 //   - A script. Pipelined scripts share their syncs, so only another command waits for it, and only if
 //     a client is blocked on that command's keys.
 //   - A write that may add nothing, such as XADD with an explicit ID. Its entry serves one blocked client, but
-//     the next only once that outcome is known. So after two of them, a write that could take their data waits.
+//     the next only once that outcome is known. So after it and one more add, a write that could take their data waits.
 //   - A read of a group with delivery rules, which may take several steps. The next command waits for
 //     it, and begins a sequence, so that a pipeline of such reads needs only one more round.
+//
+// When such a command or a transaction is answered, the retries of the blocked clients that it serves may still be in
+// flight. Their outcome is not known either, so they count as a write that may add nothing.
 
 // feedsWaiters reports whether a command may serve or fail blocked clients after its log entry.
 func (s *Session) feedsWaiters(sl *slot) bool {
@@ -55,9 +58,24 @@ func (s *Session) concernsWaiters(r *replication.Request) bool {
 type lateEffects struct {
 	streams  map[keyspace.StreamName]bool // of the reads that may take several steps
 	scripted bool
-	unsure   int // writes that may add nothing
+	// unsure counts the writes that may add nothing, and the adds after them.
+	unsure int
+	// unpredicted is set by a request whose blocked clients may be served after its log entry.
+	unpredicted bool
+	// retrying is set if earlier requests may have left retries in flight.
+	retrying bool
+	// behindRetries is set once a write that could take their data follows those retries. Its reply proves that they have run.
+	behindRetries bool
 	// mayAddRules is set if any stream may have delivery rules by the time that the next read runs.
 	mayAddRules bool
+}
+
+// answered returns what remains once all requests are answered.
+func (r *lateEffects) answered() lateEffects {
+	if r.scripted || r.unpredicted || r.unsure > 1 {
+		return lateEffects{retrying: true, unsure: 1}
+	}
+	return lateEffects{}
 }
 
 // maxStepwise bounds lateEffects.streams.
@@ -98,18 +116,23 @@ func (s *Session) awaitsSteps(cmd *commands.Command, sl *slot) bool {
 // for all earlier ones.
 func (s *Session) followsLateEffects(sl *slot, scripts bool) bool {
 	cmd, r := sl.command, &s.late
-	if (r.mayAddRules || len(r.streams) > 0 || r.unsure > 1) && s.nothingBefore() {
-		*r = lateEffects{}
+	if (r.mayAddRules || len(r.streams) > 0 || r.unsure > 0 || r.unpredicted) && s.nothingBefore() {
+		*r = r.answered()
 	}
 	adds := sl.req.Exec == nil && cmd.Wakes != nil
 	mayTake := sl.req.Exec != nil || cmd.Class == commands.Log && !adds
-	waits := s.awaitsSteps(cmd, sl) || (r.scripted || r.unsure > 1 && mayTake) && s.concernsWaiters(&sl.req)
+	mayOvertake := r.scripted || r.unsure > 1 && mayTake || r.behindRetries && adds
+	waits := s.awaitsSteps(cmd, sl) || mayOvertake && s.concernsWaiters(&sl.req)
 	if waits {
-		r.streams, r.scripted, r.unsure = nil, false, 0
+		mayAddRules := r.mayAddRules
+		*r = r.answered()
+		r.mayAddRules = mayAddRules
 	}
-	if adds && !cmd.Wakes(sl.args).Certain {
+	if adds && (r.unsure > 0 || !cmd.Wakes(sl.args).Certain) {
 		r.unsure++
 	}
+	r.behindRetries = r.behindRetries || r.retrying && mayTake && s.concernsWaiters(&sl.req)
+	r.unpredicted = r.unpredicted || sl.req.Unpredicted || sl.req.Exec != nil
 	r.scripted = r.scripted || scripts
 	r.mayAddRules = r.mayAddRules || scripts || cmd.Has(commands.Rearranges) && !cmd.KeepsEntries(sl.args, nil)
 	if s.wait == sl || sl.req.Exec != nil || !s.mayTakeSteps(sl) {

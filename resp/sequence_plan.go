@@ -28,7 +28,7 @@ func (s *Session) submitSequence() {
 	s.fresh.addHidden(&q.slot)
 	s.wait = &q.slot
 	if p.barrier && !s.nothingBefore() {
-		q.state = slotHeld
+		q.state, s.late.unpredicted = slotHeld, true
 		return
 	}
 	s.submit(&q.slot, p.scripts)

@@ -72,12 +72,17 @@ func (c *clockCluster) start() {
 		n.process = run(c.t, func() (*Node, error) { return OpenOn(c.t.Context(), o, settings, logger) })
 	}
 	for _, n := range c.nodes {
-		conn, err := c.network.Dial("client:1")(c.t.Context(), n.awaitReady(c.t).addr)
-		must.OK(c.t, err)
-		c.t.Cleanup(func() { conn.Close() })
-		n.Client = servertest.NewClient(conn)
+		n.Client = c.dial(n)
 	}
 	time.Sleep(10 * time.Second)
+}
+
+// dial returns a new connection to a node.
+func (c *clockCluster) dial(n *clockNode) *servertest.Client {
+	conn, err := c.network.Dial("client:1")(c.t.Context(), n.awaitReady(c.t).addr)
+	must.OK(c.t, err)
+	c.t.Cleanup(func() { conn.Close() })
+	return servertest.NewClient(conn)
 }
 
 // crash cuts the power of all nodes.

@@ -529,17 +529,58 @@ func TestPlainPipelineDoesNotOvertakeASecondBlockedClient(t *testing.T) {
 		{readGroup, "XADD k 1-1 f v; XADD k 1-2 f v; XREADGROUP GROUP g c STREAMS k >", "[[k [[1-2 [f v]]]]]"},
 		{readGroup, "XADD k 1-1 f v; XADD k 1-2 f v; MULTI; XDEL k 1-2; EXEC", "[[k [[1-2 [f v]]]]]"},
 		{"BZPOPMIN z 0", "ZINCRBY z 1 a; ZINCRBY z 2 b; ZPOPMIN z", "[z b 2]"},
+		{readGroup, "XADD k 9999999999999-1 f v; XADD k * f v; XREADGROUP GROUP g c STREAMS k >", "[[k [[9999999999999-2 [f v]]]]]"},
 	} {
 		p := start(t, newDisk(), onePartition)
 		admin := dial(t, p)
 		admin.Must(t, "XGROUP CREATE k g 0 MKSTREAM")
 		waiters := blockOn(t, p, row.blocked, row.blocked)
 		must.OK(t, firstError(dial(t, p).Exchange(t, servertest.LinesOf(row.pipeline)...)))
-		admin.Exchange(t, "ZADD z 9 too-late", "XADD k 2-1 too late")
+		admin.Exchange(t, "ZADD z 9 too-late", "XADD k * too late")
 		if got := fmt.Sprint(next(t, waiters[1])); got != row.served {
 			t.Errorf("%s: the second client got %s, want %s", row.pipeline, got, row.served)
 		}
 	}
+}
+
+// Each pipeline serves the first clients after a log entry, and then adds an element for the last one.
+func TestPipelineDoesNotOvertakeTheClientAfterThoseThatAreBeingServed(t *testing.T) {
+	const pushTwo = "EVAL redis.call('rpush',KEYS[1],'a','b') 1 k"
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		cluster := newClockCluster(t, 3)
+		cluster.configure = onePartition
+		cluster.start()
+		for _, row := range []struct {
+			first  string
+			served int
+		}{
+			{"RENAME one k", 1},
+			{"RENAME one k; LPOP k", 1},
+			{"RENAME one k; INCR other", 1},
+			{"MULTI; RENAME one k; EXEC", 1},
+			{"MULTI; INCR other; EXEC; RENAME one k; LPOP k", 1},
+			{"INCR other; WAIT 0 0; RENAME one k", 1},
+			{"INCR other; DBSIZE; RENAME one k", 1},
+			{pushTwo, 2},
+			{pushTwo + "; RPUSH k c", 3},
+			{pushTwo + "; LPOP k", 2},
+		} {
+			for i, n := range cluster.nodes {
+				n.Exchange(t, "DEL k", "RPUSH one a")
+				var last *servertest.Client
+				for before := range row.served + 1 {
+					last = cluster.dial(n)
+					must.OK(t, last.SendLines("BLPOP k 0"))
+					n.blocked(t, before+1)
+				}
+				must.OK(t, firstError(n.Exchange(t, servertest.LinesOf(row.first+"; RPUSH k last; LPOP k")...)))
+				n.Exchange(t, "RPUSH k too-late", "DEL one")
+				if got := fmt.Sprint(next(t, last)); got != "[k last]" {
+					t.Errorf("node %d, after %s: the last client got %s, want [k last]", i, row.first, got)
+				}
+			}
+		}
+	})
 }
 
 func TestForwardedPipelineDoesNotOvertakeABlockedClient(t *testing.T) {

@@ -194,7 +194,7 @@ func (p *serverPair) runDeep(first uint64, budget int, partitioning partitioning
 		}
 		if !slices.EqualFunc(got, want, same) {
 			sc := &scenario{protos: []wire.Proto{d.proto}, turns: []turn{d.turn}}
-			p.t.Fatalf("-seed %d, a deep pipeline:\n%s\n%s", s, transcript(sc), firstDiff(got, want))
+			p.t.Fatalf("-seed %d, a deep pipeline with the blocked clients %v:\n%s\n%s", s, d.waiters, transcript(sc), firstDiff(got, want))
 		}
 		commands += len(d.cmds)
 	}
