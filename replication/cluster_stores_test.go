@@ -126,6 +126,27 @@ func TestReplicaThatCannotStoreItsTermStops(t *testing.T) {
 	})
 }
 
+// A node that stops waits for its transfers, and its log may reject writes by then.
+func TestTransferEndsIfTheLeaderCannotStoreTheNextTerm(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		g := newFaultyGroup(t, 3, replication.ReadsLinearizable)
+		old := g.find(1)
+		g.lead(old)
+		g.faults[old.node].Inject(rafttest.SetUint64, math.MaxInt, 1)
+		ended := make(chan error, 1)
+		go func() { ended <- old.TransferTo(2) }()
+		select {
+		case err := <-ended:
+			must.OK(t, err)
+		case <-time.After(time.Minute):
+			t.Error("the transfer does not end")
+		}
+		old.end()
+		g.restart(old)
+		g.wantServing()
+	})
+}
+
 func TestUnreadableCommittedEntryStopsTheNodeWithAnError(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		g := newFaultyGroup(t, 3, replication.ReadsLinearizable)

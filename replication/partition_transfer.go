@@ -93,7 +93,11 @@ func (ld *leadership) awaitProposals() error {
 		case err := <-applied:
 			return err
 		case <-tick.C:
-			if ld.p.group.raft.LastIndex() > before && ld.p.group.raft.State() == raft.Leader {
+			logged := ld.p.group.raft.LastIndex() > before
+			if ld.p.group.raft.State() != raft.Leader {
+				return ErrNotLeader // Raft answers no proposal while it cannot store the new term
+			}
+			if logged {
 				return nil
 			}
 		}

@@ -221,8 +221,9 @@ func (c *Cluster) Run(ctx context.Context) error {
 	err := <-failed // nil when ctx has ended
 	stop()
 	wg.Wait()
+	err = errors.Join(err, <-failed, c.Meta.meta.Stop()) // first, because a reconciler may be waiting for Raft
 	c.Groups.endReconciling()
-	return errors.Join(err, <-failed, c.Meta.meta.Stop())
+	return err
 }
 
 // wasMember reports whether this node was a member before it started. The log may not yet show that its membership was committed.
