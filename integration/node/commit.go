@@ -13,7 +13,7 @@ import (
 )
 
 // LastRelease is the commit of the newest released version.
-const LastRelease = "652857b2"
+const LastRelease = "20da40fe"
 
 var commitID = regexp.MustCompile(`^[0-9a-f]{7,}$`)
 

@@ -102,6 +102,7 @@ func searches() ([]search, error) {
 		{"upgrade from 0.5.0", []test{{pkgDir: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -loops=-1 -partitions=3 -older=ce1bbc91 -topics"}}},
 		{"upgrade from 0.6.0", []test{{pkgDir: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -loops=-1 -partitions=3 -older=d6dcd253 -topics"}}},
 		{"upgrade from 0.7.0", []test{{pkgDir: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -loops=-1 -partitions=3 -older=652857b2 -topics"}}},
+		{"upgrade from 0.8.0", []test{{pkgDir: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -loops=-1 -partitions=3 -older=20da40fe -topics"}}},
 		{"simulation", []test{{pkgDir: "integration/sim", run: "^Test(Sim|DeepPipelines|FetchingGoesOnAfterABreak|WorkQueuesUnderFaults|DiskStatesFromDifferentTimes|SnapshotFreesSpaceOnAFullDisk|PowerLossLosesNothing|CopiedDataDirsNeverDiffer|BackupUnderFaults|BackupIsAConsistentCut)$", args: "-seed=% -faults=8"}}},
 		{"stalls and broken links", []test{{pkgDir: "replication", run: "^TestDisksStallAndLinksBreak$", args: "-stall-seed=% -stall-seeds=300"}}},
 		{"leaders die when nodes are back", []test{{pkgDir: "replication", run: "^TestLeaderDiesWhenANodeIsJustBack$", args: "-return-seed=% -return-seeds=1000"}}},
