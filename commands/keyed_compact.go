@@ -90,7 +90,7 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 // would count as the latest.
 func buildIndex(c *Call, s *keyspace.StreamValue, budget keyed.Budget) (next int64) {
 	build := func() error {
-		s.Index().Build(s.Stream, budget)
+		s.Index().Build(s.Stream, budget, c.Level)
 		return nil
 	}
 	if !c.packs.lost.declared() {
@@ -131,8 +131,8 @@ func prefetchIndex(pr *Prefetcher, s *keyspace.StreamValue, units int) {
 // isReplaced reports whether a compacted stream has another entry than that of a dead letter as the
 // latest of its key, or none. A redrive would then undo a later change. But a tombstone undoes nothing
 // for a key without entries, and compaction may have deleted it.
-func isReplaced(s *keyspace.StreamValue, l deadLetter) (bool, error) {
-	key, ok := compactionKey(s, l.fields)
+func isReplaced(c *Call, s *keyspace.StreamValue, l deadLetter) (bool, error) {
+	key, ok := compactionKey(c, s, l.fields)
 	if !ok {
 		return false, nil
 	}
@@ -142,13 +142,13 @@ func isReplaced(s *keyspace.StreamValue, l deadLetter) (bool, error) {
 	}
 	id, _ := x.Latest(key)
 	if id.IsZero() {
-		return !x.IsTombstone(l.fields), nil
+		return !x.IsTombstone(l.fields, c.Level), nil
 	}
 	return id != l.id || !isOriginal(s, l), nil
 }
 
 // isSuperseded is like isReplaced for an entry of the stream, whose index must be complete.
-func isSuperseded(s *keyspace.StreamValue, id streams.ID) bool {
+func isSuperseded(c *Call, s *keyspace.StreamValue, id streams.ID) bool {
 	if x := s.Index(); x == nil || !x.Compacts {
 		return false
 	}
@@ -156,14 +156,14 @@ func isSuperseded(s *keyspace.StreamValue, id streams.ID) bool {
 	if !cur.Next() {
 		return false
 	}
-	replaced, _ := isReplaced(s, deadLetter{id: id, fields: cur.AppendFields(nil)}) // it fails only during indexing
+	replaced, _ := isReplaced(c, s, deadLetter{id: id, fields: cur.AppendFields(nil)}) // it fails only during indexing
 	return replaced
 }
 
 // compactionKey returns the key of an entry, if it has one and the stream is compacted.
-func compactionKey(s *keyspace.StreamValue, fields [][]byte) (keyed.Key, bool) {
+func compactionKey(c *Call, s *keyspace.StreamValue, fields [][]byte) (keyed.Key, bool) {
 	if x := s.Index(); x != nil && x.Compacts {
-		return x.KeyOf(fields)
+		return x.KeyOf(fields, c.Level)
 	}
 	return keyed.Key{}, false
 }

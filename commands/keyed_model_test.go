@@ -247,7 +247,7 @@ func TestReadersRebuildTheLastState(t *testing.T) {
 				clear(f.readers[group])
 			},
 			"configure": func() {
-				f.run("XQ.SET jobs GROUP %s %s", f.pick("g", "h"), longWait+f.pick("", "ORDERBY k", "FAIRBY k"))
+				f.run("XQ.SET jobs GROUP %s %s", f.pick("g", "h"), longWait+f.pick("", "ORDERBY k", "EXCLUSIVE"))
 				f.run("XQ.SET jobs COMPACTAFTER %s", f.pick("0", "500", "3000"))
 			},
 			"reindex": func() {

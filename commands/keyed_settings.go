@@ -11,10 +11,12 @@ import (
 
 var errTombstoneIsKey = errors.New("ERR TOMBSTONE must name another field than COMPACTBY, or every entry would delete its key")
 
-// retentionFor returns the settings of a stream after an XQ.SET with some options, which keeps the
-// sticky settings that it omits. old may be nil.
-func retentionFor(old *keyspace.Retention, options [][]byte) (*keyspace.Retention, error) {
-	if _, err := parseRetention(options); err != nil {
+// retentionFor returns the settings of a stream after the call's XQ.SET, which keeps the sticky
+// settings and the safeguards that it omits. old may be nil.
+func retentionFor(c *Call, old *keyspace.Retention) (*keyspace.Retention, error) {
+	options := c.Args[2:]
+	named, err := parseRetention(options)
+	if err != nil {
 		return nil, err
 	}
 	given, _ := splitOptions(options, queueopts.Stream)
@@ -29,7 +31,11 @@ func retentionFor(old *keyspace.Retention, options [][]byte) (*keyspace.Retentio
 	if _, err := parseRetention(all); err != nil {
 		return nil, fmt.Errorf("%w: XQ.SET keeps the stream's %s, so remove it with XQ.ALTER and UNSET", err, kept[0])
 	}
-	return parseCompleteRetention(all)
+	r, err := parseCompleteRetention(all)
+	if err == nil && named != nil && old != nil {
+		keepSafeguards(c, queueopts.Stream, r, old, false)
+	}
+	return r, err
 }
 
 // blameKept adds to an error of XQ.ALTER that the stream already has the other kind of index, if so. old may be nil.
@@ -64,7 +70,9 @@ func parseCompleteRetention(options [][]byte) (*keyspace.Retention, error) {
 }
 
 // changeRetention sets the settings of a stream, which came from StreamForWrite.
-func changeRetention(c *Call, s *keyspace.StreamValue, r *keyspace.Retention) {
+func changeRetention(c *Call, key []byte, s *keyspace.StreamValue, r *keyspace.Retention) {
+	old := s.Retention()
 	closeOldJobs(c, s)
 	s.SetRetention(r)
+	orderQueues(c, key, s, old)
 }

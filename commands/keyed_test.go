@@ -76,7 +76,7 @@ var uniqueStories = map[string]string{
 		A a
 		PASS 6000
 		A a => 1
-		XQ.SET jobs MAXAGE 10000
+		XQ.ALTER jobs UNSET ACKED
 		A a => 2`,
 	"a seek, a destroyed group, a filter and the setting close all jobs": `
 		A a
@@ -197,6 +197,7 @@ var compactionStories = map[string]string{
 		XGROUP CREATE jobs late 0
 		XINFO GROUPS jobs => "lag", 2`,
 	"a group misses no entry": `
+		XQ.ALTER jobs GROUP g EXCLUSIVE UNSET ORDERBY
 		XADD jobs 1 k a
 		XADD jobs 2 k a
 		XADD jobs 3 k a
@@ -210,6 +211,7 @@ var compactionStories = map[string]string{
 		XLEN jobs => 1
 		XINFO GROUPS jobs => "lag", 0`,
 	"a tombstone outlasts the entries of its key, but not of others": `
+		XQ.ALTER jobs GROUP g EXCLUSIVE UNSET ORDERBY
 		XADD jobs 1 k a
 		XADD jobs 2 k b
 		XADD jobs 3 k a deleted 1
@@ -255,6 +257,7 @@ var compactionStories = map[string]string{
 		XQ.LATEST jobs a b c d e => [nil, nil, nil, ["4-0", ["k", "d"]], ["5-0", ["k", "e"]]]
 		XQ.INFO jobs => "keys", 2,`,
 	"retention deletes no entry before an older one": `
+		XQ.ALTER jobs GROUP g EXCLUSIVE UNSET ORDERBY
 		XADD jobs 1 k z
 		XADD jobs 2 k a
 		XADD jobs 3 k a deleted 1

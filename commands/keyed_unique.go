@@ -32,7 +32,7 @@ func checkUnique(c *Call, name []byte, s *keyspace.StreamValue, fields [][]byte)
 	if isClientDeadLetter(fields) {
 		return open, job
 	}
-	job.key, job.opens = x.KeyOf(fields)
+	job.key, job.opens = x.KeyOf(fields, c.Level)
 	if !job.opens {
 		return open, job
 	}

@@ -63,7 +63,7 @@ func (m *Machine) prefetchMaintenance(pr *Prefetcher, length StepLength, name []
 	prefetchIndex(pr, s, indexBudget(length, streams))
 	if s != nil && s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
 		for _, t := range retentionTrims(s.Retention(), pr.now) {
-			pr.watched(s).LoadForTrim(t)
+			pr.watched(s).LoadForTrim(HoldersOf(s, m.level).bound(s, t))
 		}
 	}
 }

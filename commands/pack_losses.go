@@ -253,13 +253,30 @@ func retentionMeetsLoss(c *Call, s *keyspace.StreamValue, t streams.Trim) bool {
 	return checkLosses(c, func(*Prefetcher) { tryTrim(c, s, &o) }) != nil
 }
 
+// sweepMeetsLoss is like retentionMeetsLoss for retentionPass.sweep.
+func sweepMeetsLoss(c *Call, s *keyspace.StreamValue, t streams.Trim, part streams.TrimRange, holders Holders) bool {
+	if !c.packs.lost.declared() || !c.packs.lost.ids || !s.HasPacks() {
+		return false
+	}
+	held := newHolds(s, holders.Include)
+	return checkLosses(c, func(*Prefetcher) {
+		streams.TrimPart(trialOf(c, s), t, c.Limits, part, func(id streams.ID) bool { return !held.has(id) })
+	}) != nil
+}
+
+// trialOf returns a copy of a stream's entries, whose trims meet the same losses.
+func trialOf(c *Call, s *keyspace.StreamValue) *streams.Stream {
+	trial := s.Stream.Clone()
+	trial.Watch((*packWatcher)(c), streams.PackIDs)
+	return trial
+}
+
 // tryTrim runs a trim on a copy of the stream, if it could meet a loss.
 func tryTrim(c *Call, s *keyspace.StreamValue, o *trimOptions) {
 	if !c.packs.lost.ids {
 		return
 	}
-	trial := s.Stream.Clone()
-	trial.Watch((*packWatcher)(c), streams.PackIDs)
+	trial := trialOf(c, s)
 	switch o.refs {
 	case keepRefs:
 		trial.Trim(o.trim(), c.Limits)

@@ -20,8 +20,7 @@ func awaitsUpgrade(c *Call, g *groups.Group) bool {
 
 // redriveDeletesJobs reports whether, below feature.RedriveLimits, a redrive can make retention delete a group's jobs.
 func redriveDeletesJobs(s *keyspace.StreamValue, g *groups.Group) bool {
-	r := (&redriveSpace{s: s}).limits()
-	return g.Policy().Deliveries > 0 && r != nil && max(r.MaxLen, r.MaxBytes, r.MaxAge) >= 0
+	return g.Policy().Deliveries > 0 && (&redriveSpace{s: s}).limits().Trims()
 }
 
 // enableRules returns a group's rules, with the behavior of the log's feature level. The caller must
@@ -36,12 +35,16 @@ func enableRules(c *Call, g *groups.Group) *groups.Rules {
 
 // upgradesGroups reports whether maintenance must upgrade groups, which may have no readers.
 func (m *Machine) upgradesGroups() bool {
-	return m.level >= feature.UpgradedRules && m.state.HasOutdated()
+	return (m.level >= feature.UpgradedRules && m.state.HasOutdated()) || (m.level >= feature.OrderedByKey && m.state.HasUnordered())
 }
 
 // upgradeGroups upgrades the groups of a stream, and reports whether any needed it. Their next steps
 // convert the pending entries.
 func upgradeGroups(c *Call, key []byte, s *keyspace.StreamValue) (upgraded bool) {
+	if c.Level >= feature.OrderedByKey && s.Unordered() {
+		orderQueues(c, key, s, nil)
+		upgraded = true
+	}
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		if c.Level >= feature.UpgradedRules && groups.NeedsUpgrade(g) {
 			enableRules(c, s.GroupForWrite([]byte(name)))

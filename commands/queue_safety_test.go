@@ -75,8 +75,9 @@ func TestNoJobIsLostStrandedOrReordered(t *testing.T) {
 			XQ.NACK jobs g c FAIL IDS 1 4
 			XQ.REDRIVE {jobs}.dead jobs g - + => ["0-0", 2]
 			XADD jobs * k e
-			XREADGROUP GROUP g c COUNT 1 STREAMS jobs > => ["k", "a"]
-			XREADGROUP GROUP g c COUNT 1 STREAMS jobs > => ["k", "d"]`},
+			R c => 1-0
+			XACK jobs g 1
+			R c => 4-0`},
 		{"the read of a deleted owner is not overtaken", "EXCLUSIVE", "aaa", `
 			R c => 1-0
 			XACK jobs g 1
@@ -279,9 +280,9 @@ func TestOnlyTheJobThatCrashesItsWorkerBecomesADeadLetter(t *testing.T) {
 	}
 }
 
-func TestRedrivePushesOutNoJob(t *testing.T) {
+func TestRedrivePushesOutNoJobThatRetentionDoesNotHold(t *testing.T) {
 	for _, retention := range []string{"MAXLEN 100", "MAXBYTES 1000"} {
-		m := queueWith(t, feature.Newest, "DEADLETTER 1 {jobs}.dead EXPIRE 1", strings.Repeat("a", 250))
+		m := queueWith(t, feature.HeldJobs-1, "DEADLETTER 1 {jobs}.dead EXPIRE 1", strings.Repeat("a", 250))
 		m.expect(t, "~\nXLEN {jobs}.dead => 250\nXQ.ALTER jobs GROUP g UNSET EXPIRE\nXQ.SET jobs "+retention+"\nXADD jobs * k live")
 		delivered, full := 0, 0
 		for next := "-"; next != "0-0" && full < 10; {
@@ -303,7 +304,7 @@ func TestRedrivePushesOutNoJob(t *testing.T) {
 // The live job shares a long field name with a finished one, and grows when that is deleted.
 func TestRedriveAllowsForSharedFieldNames(t *testing.T) {
 	name := strings.Repeat("n", 500)
-	m := queueWith(t, feature.Newest, "DEADLETTER 1 {jobs}.dead", "")
+	m := queueWith(t, feature.HeldJobs-1, "DEADLETTER 1 {jobs}.dead", "")
 	m.expect(t, `XADD jobs 1 k `+strings.Repeat("v", 200)+`
 		R c
 		XQ.NACK jobs g c FATAL IDS 1 1

@@ -128,6 +128,24 @@ func keepSticky(args [][]byte, to, from *groups.Policy) {
 	}
 }
 
+// keepSafeguards copies the safeguards of a scope that an XQ.SET neither names nor rules out.
+func keepSafeguards(c *Call, scope queueopts.Table, to, from any, isQueue bool) {
+	if c.Level < feature.KeptSafeguards {
+		return
+	}
+	a, _ := parseAlter(c.Args)
+	isNamed := func(token string) bool { return a.named.Find(token) != nil }
+	for _, o := range scope {
+		ruledOut := (o.Queue && !isQueue) || slices.ContainsFunc(o.Excludes, isNamed)
+		if !o.Safeguard || isNamed(o.Token) || ruledOut {
+			continue
+		}
+		for _, field := range []string{o.Values[0].Field, cmp.Or(o.Marker, o.Values[0].Field)} {
+			settingField(to, field).Set(settingField(from, field))
+		}
+	}
+}
+
 // settingsLevel returns the feature level that the options of an XQ.SET need.
 func settingsLevel(args [][]byte) (level uint32) {
 	a, _ := parseAlter(args) // it has the options before the first error

@@ -15,16 +15,14 @@ func addEntry(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue, id
 	if x := s.Index(); job.opens {
 		x.Open(job.key, id)
 	} else if x != nil {
-		x.Add(id, fields)
+		x.Add(id, fields, c.Level)
 	}
 	c.added++
 	c.Notify(EventStream, "xadd", name)
 	if trimsNow(s, trim) && trimStream(c, s, trim) > 0 {
 		c.Notify(EventStream, "xtrim", name)
 	}
-	if r := s.Retention(); r != nil && (!r.Acked || trimsNow(s, &trimOptions{Trim: streams.Trim{Kind: streams.TrimMaxLen, Approx: true}, refs: onlyAcked})) {
-		retainEntries(c, name, s)
-	}
+	retainAdded(c, name, s)
 	c.DB.Touch(k)
 	if s.HasRules() {
 		keepUp(c, s)

@@ -58,12 +58,16 @@ type pendingWalk struct{ pels []pelWalk }
 
 func newPendingWalk(s *keyspace.StreamValue) (w pendingWalk) {
 	s.EachGroup(func(_ string, g *groups.Group) bool {
-		if g.Len() > 0 {
-			w.pels = append(w.pels, pelWalk{g: g})
-		}
+		w.add(g)
 		return true
 	})
 	return w
+}
+
+func (w *pendingWalk) add(g *groups.Group) {
+	if g.Len() > 0 {
+		w.pels = append(w.pels, pelWalk{g: g})
+	}
 }
 
 func (w *pendingWalk) has(id streams.ID) bool {

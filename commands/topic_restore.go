@@ -68,7 +68,7 @@ func copySettings(c *Call, key []byte, to, from *keyspace.StreamValue) {
 		configureGroup(c, key, to, to.GroupForWrite([]byte(name)), g.Policy(), g.Rules().PausedUntil())
 		return true
 	})
-	changeRetention(c, to, from.Retention())
+	changeRetention(c, key, to, from.Retention())
 	to.SetIDMP(from.Producers().Limits())
 	rulesChanged(c, key, to)
 }

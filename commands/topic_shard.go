@@ -161,11 +161,11 @@ func (config *shardConfig) applyTo(c *Call, key []byte, s *keyspace.StreamValue,
 		config.applyGroup(c, key, s, i)
 	}
 	if !sameRetention(s.Retention(), config.retention) {
-		s.RequestMaintenance(c.Now)
+		s.RequestRetention(c.Now)
 	} else if s.Len() > 0 {
-		s.RequestMaintenance(nextRulesTick(c.Now))
+		s.RequestRetention(nextRulesTick(c.Now))
 	}
-	changeRetention(c, s, config.retention)
+	changeRetention(c, key, s, config.retention)
 	s.SetIDMP(config.IDMP)
 	shard.Version, shard.MissingDeadLetters = config.Version, ""
 	s.SetShard(shard)
@@ -186,7 +186,8 @@ func (config *shardConfig) applyGroup(c *Call, key []byte, s *keyspace.StreamVal
 		g.SetEntriesRead(unknownEntriesRead)
 		groupRulesChanged(c, key, s, g)
 	}
-	configureGroup(c, key, s, g, &config.policies[i], settings.PausedUntil)
+	policy := orderedByKey(c, config.retention, config.policies[i]) // the definition may be at a lower level
+	configureGroup(c, key, s, g, &policy, settings.PausedUntil)
 }
 
 func configureGroup(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, policy *groups.Policy, pausedUntil int64) {

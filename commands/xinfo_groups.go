@@ -77,6 +77,9 @@ func alwaysShowsLag(c *Call, s *keyspace.StreamValue, g *groups.Group) bool {
 	if g.Policy().Queue() && !c.BelowLevel(feature.QueueBacklog) {
 		return true
 	}
+	if s.HasQueue() && s.Retention().Trims() && !c.BelowLevel(feature.HeldJobs) { // retention leaves gaps after held jobs
+		return true
+	}
 	return s.Index() != nil && s.Index().Compacts && !c.BelowLevel(feature.GoneTombstones)
 }
 

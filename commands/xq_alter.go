@@ -106,7 +106,11 @@ func runXQAlter(c *Call, a alteration) error {
 	case s.Group(c.Args[3]) == nil:
 		return cmp.Or(a.checkWithoutTarget(c), noSuchGroup(c.Args[1], c.Args[3]))
 	}
-	return setPolicy(c, slices.Concat(c.Args[:a.first], a.applyTo(PolicyArgs(s.Group(c.Args[3]).Policy()))))
+	current := *s.Group(c.Args[3]).Policy()
+	if c.Level >= feature.OrderedByKey && a.unsets("ACKWAIT") && isOrderedByKey(s.Retention(), &current) {
+		current.Ordered = false // the user may never have set it
+	}
+	return setPolicy(c, slices.Concat(c.Args[:a.first], a.applyTo(PolicyArgs(&current))))
 }
 
 func (a *alteration) alterRetention(c *Call, s *keyspace.StreamValue) error {

@@ -497,14 +497,20 @@ func TestJobsUnderEachRetention(t *testing.T) {
 		XQ.TOUCH jobs g c IDS 1 4 => [-1]
 		XQ.ABORT jobs 3 4 6 => [0, 0, 0]
 		XQ.ACK jobs g 4 late => 0`
-	for retention, unfinished := range map[string]string{
-		"REFUSE 100": kept, "MAXLEN 0 ACKED": kept, "MAXBYTES 1 ACKED": kept, "MAXAGE 1 ACKED": kept,
-		"MAXLEN 1": deleted, "MAXBYTES 1": deleted, "MAXAGE 1": deleted,
+	for _, row := range []struct {
+		level                 uint32
+		retention, unfinished string
+	}{
+		{feature.Newest, "REFUSE 100", kept}, {feature.Newest, "MAXLEN 0 ACKED", kept},
+		{feature.Newest, "MAXBYTES 1 ACKED", kept}, {feature.Newest, "MAXAGE 1 ACKED", kept},
+		{feature.HeldJobs, "MAXLEN 1", kept}, {feature.HeldJobs, "MAXBYTES 1", kept}, {feature.HeldJobs, "MAXAGE 1", kept},
+		{feature.HeldJobs - 1, "MAXLEN 1", deleted}, {feature.HeldJobs - 1, "MAXBYTES 1", deleted}, {feature.HeldJobs - 1, "MAXAGE 1", deleted},
 	} {
-		t.Run(retention, func(t *testing.T) {
-			m := queueWith(t, feature.Newest, "HISTORY 60000 BACKOFF 900000 900000 DEADLETTER 5 {jobs}.dead", "abcdefg")
+		retention, unfinished := row.retention, row.unfinished
+		t.Run(fmt.Sprint(retention, " at level ", row.level), func(t *testing.T) {
+			m := queueWith(t, row.level, "HISTORY 60000 BACKOFF 900000 900000 DEADLETTER 5 {jobs}.dead", "abcdefg")
 			m.expect(t, strings.TrimSpace(prepare)+"\nXQ.SET jobs "+retention+"\nPASS 100"+finished+unfinished)
-			m.do("XQ.REDRIVE", "{jobs}.dead", "jobs", "g", "-", "+") // without ACKED, it adds a new job or fails with FULL
+			m.do("XQ.REDRIVE", "{jobs}.dead", "jobs", "g", "-", "+") // if jobs are deleted, it adds a new one or fails with FULL
 			if redriven := m.do("XQ.JOB", "jobs", "g", "2"); strings.Contains(redriven, `"dead", `) != (unfinished == deleted) {
 				t.Errorf("after a redrive: %s", redriven)
 			}

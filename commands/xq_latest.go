@@ -58,7 +58,8 @@ func runXQLatest(c *Call) error {
 }
 
 func appendLatest(c *Call, s *keyspace.StreamValue, value []byte) {
-	if id, isTombstone := s.Index().Latest(keyed.Sum(value)); !id.IsZero() && !isTombstone {
+	isKey := keyed.IsKey(value, c.Level) // an entry from an earlier level would be stale
+	if id, isTombstone := s.Index().Latest(keyed.Sum(value)); isKey && !id.IsZero() && !isTombstone {
 		if cur := s.Range(id, id); cur.Next() {
 			c.appendEntry(&cur)
 			return

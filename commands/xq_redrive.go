@@ -18,9 +18,8 @@ import (
 var xqRedrive = Parsed(Command{
 	Name: "xq.redrive", Syntax: "XQ.REDRIVE dead-key key group start end [COUNT count]",
 	Summary: "Moves dead letters back to their consumer group. Returns the ID to resume from (`0-0` at the end) and the number moved.",
-	Differences: "`COUNT` defaults to 100; the maximum is 1000. A job that was deleted from the stream regains its original ID if the stream has " +
-		"`ACKED`; otherwise it is appended as a new job. The call stops before retention would delete an unfinished job, and fails with " +
-		"`FULL` if it can move none. With `COMPACTBY`, [obsolete dead letters](keyed-streams.md#compaction) stay.",
+	Differences: "`COUNT` defaults to 100; the maximum is 1000. A job keeps its ID, even if retention has deleted its entry. " +
+		"In [some cases](queues.md#redrive) it is appended as a new job instead, and the call can then fail with `FULL`. With `COMPACTBY`, [obsolete dead letters](keyed-streams.md#compaction) stay.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(N) with N the number of dead letters scanned, at most ten times COUNT.",
 	Level: 2,
 	Arguments: []Argument{
@@ -99,7 +98,7 @@ func runXQRedrive(c *Call, o redrive) error {
 		found, next = o.find(deadStream, topic.NameOf(c.Args[2]), c.Args[3])
 	}
 	moved := int64(0)
-	space := redriveSpace{s: s}
+	space := redriveSpace{s: s, held: HoldersOf(s, c.Level).Include(g)}
 	for _, l := range found {
 		ok, err := redriveEntry(c, k, g, l, &space)
 		if err != nil && moved == 0 {
@@ -152,10 +151,10 @@ func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space
 	if wasCancelled(c, s, l.id) {
 		return false, nil
 	}
-	if replaced, err := isReplaced(s, l); replaced || err != nil {
+	if replaced, err := isReplaced(c, s, l); replaced || err != nil {
 		return false, err
 	}
-	if c.Level >= feature.RedriveReinserts && !s.Has(l.id) && canReinsert(s, l) {
+	if c.Level >= feature.RedriveReinserts && !s.Has(l.id) && canReinsert(c, s, g, l) {
 		reinsert(c, k, s, l)
 	}
 	if s.Has(l.id) && (!checks || isOriginal(s, l) && space.keep(l.id, c.Now)) {
@@ -213,14 +212,16 @@ func requeuesRedriven(c *Call, g *groups.Group) bool {
 	return c.Level >= feature.PlainRequeue && !g.Policy().Queue()
 }
 
-// canReinsert reports whether the stream would retain an entry that is reinserted under its old ID. Without ACKED, the next trim would
-// remove it. The index of a compacted stream accepts entries only at its end.
-func canReinsert(s *keyspace.StreamValue, l deadLetter) bool {
-	if _, indexed := compactionKey(s, l.fields); indexed {
+// canReinsert reports whether the stream would retain an entry that is reinserted under its old ID. The next
+// trim would remove it, unless that is one of retention, and the group is a holder. The index of a compacted
+// stream accepts entries only at its end.
+func canReinsert(c *Call, s *keyspace.StreamValue, g *groups.Group, l deadLetter) bool {
+	if _, indexed := compactionKey(c, s, l.fields); indexed {
 		return false
 	}
 	r, id := s.Retention(), l.id
-	return r != nil && r.Acked && !id.IsZero() && !s.LastID().Less(id) && (s.Shard() == nil || s.Shard().ShardOfID(id) == s.Shard().Number)
+	held := HoldersOf(s, c.Level).Include(g) && (r.Acked || r.Trims()) // without a limit, XTRIM or XADD has trimmed the entry
+	return held && !id.IsZero() && !s.LastID().Less(id) && (s.Shard() == nil || s.Shard().ShardOfID(id) == s.Shard().Number)
 }
 
 // reinsert adds the original entry of a dead letter under its old ID.

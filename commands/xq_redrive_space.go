@@ -12,10 +12,11 @@ import (
 var errRedriveFull = errors.New("FULL The stream's retention would delete unfinished jobs: " +
 	"retry when workers have finished some, raise the limit, or add ACKED")
 
-// redriveSpace keeps a redrive within the limits of a retention policy without ACKED, which deletes
-// the oldest entries whether they are finished or not.
+// redriveSpace keeps new entries within the limits of a retention policy without ACKED, which deletes
+// the oldest entries even if a plain group has not finished them.
 type redriveSpace struct {
 	s           *keyspace.StreamValue
+	held        bool       // retention keeps the entries until the group has finished them
 	kept        streams.ID // the lowest entry that keep has counted for and accepted
 	appendsRest bool       // the remaining dead letters become new entries
 
@@ -26,7 +27,7 @@ type redriveSpace struct {
 
 // limits returns the retention policy, or nil if it deletes no unfinished entry.
 func (r *redriveSpace) limits() *keyspace.Retention {
-	if limits := r.s.Retention(); limits != nil && !limits.Acked {
+	if limits := r.s.Retention(); limits != nil && !limits.Acked && !r.held {
 		return limits
 	}
 	return nil

@@ -58,7 +58,7 @@ func retryJob(c *Call, q *queueGroup, id streams.ID) bool {
 		return false
 	}
 	switch state := q.Job(q.s.Stream, id, c.Now, c.LeaderSince).State; {
-	case state == groups.JobParked && isSuperseded(q.s, id):
+	case state == groups.JobParked && isSuperseded(c, q.s, id):
 		return false
 	case state == groups.JobParked:
 		q.Ack(id)

@@ -6,6 +6,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -15,10 +16,10 @@ var xqSet = Command{
 	Name:    "xq.set",
 	Syntax:  "XQ.SET key [setting ...] [FORCE] | XQ.SET key GROUP group [setting ...]",
 	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
-	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off, except HISTORY, HISTORYBYTES, " +
-		"UNIQUEBY, COMPACTBY, COMPACTAFTER and TOMBSTONE; XQ.ALTER keeps all. [Queue settings](queue-settings.md) explains each option, and the [tables below](#queue-settings) list their syntax and ranges. " +
+	Differences: "Each call replaces the settings of the stream or group: omitted options are turned off, with " +
+		"[some exceptions](queue-settings.md#changing-settings); XQ.ALTER keeps all. [Queue settings](queue-settings.md) explains each option, and the [tables below](#queue-settings) list their syntax and ranges. " +
 		"The maximum of ACKWAIT, 30 days, also applies to DELAY in XQ.NACK. GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
-		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then deletes every entry.",
+		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then deletes every entry that no work queue needs.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
 	Level: 2,
 	Forms: append(settingForms("XQ.SET"),
@@ -128,7 +129,10 @@ func setPolicy(c *Call, args [][]byte) error {
 	if g == nil {
 		return noSuchGroup(c.Args[1], c.Args[3])
 	}
-	keepSticky(c.Args, &p, g.Policy())
+	p, err = completePolicy(c, s, g, p)
+	if err != nil {
+		return err
+	}
 	if c.Applying && *g.Policy() != p {
 		applyPolicy(c, c.Args[1], s, g, p)
 		c.SignalKey(k, c.Args[1]) // the new policy may change which entries blocked readers wait for
@@ -137,7 +141,18 @@ func setPolicy(c *Call, args [][]byte) error {
 	return nil
 }
 
+// completePolicy adds to the settings of a command those that the group keeps, and that its stream implies.
+func completePolicy(c *Call, s *keyspace.StreamValue, g *groups.Group, p groups.Policy) (groups.Policy, error) {
+	keepSticky(c.Args, &p, g.Policy())
+	keepSafeguards(c, queueopts.Group, &p, g.Policy(), p.Queue())
+	p = orderedByKey(c, s.Retention(), p)
+	return p, checkOrder(c, s, g, &p)
+}
+
 func applyPolicy(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, p groups.Policy) {
+	if HoldersOf(s, c.Level) == WorkQueues && g.Policy().Queue() && !p.Queue() {
+		retainLater(c, s)
+	}
 	closeJobsForPolicy(c, s, g, &p)
 	if c.Level >= feature.UpgradedRules && (p.Ordered || awaitsUpgrade(c, g)) {
 		enableRules(c, g) // the old policy decides whether pending entries are converted
@@ -170,7 +185,7 @@ func setRetention(c *Call) error {
 	if s != nil {
 		old = s.Retention()
 	}
-	r, err := retentionFor(old, c.Args[2:])
+	r, err := retentionFor(c, old)
 	if err != nil {
 		return err
 	}
@@ -184,8 +199,8 @@ func storeRetention(c *Call, s *keyspace.StreamValue, r *keyspace.Retention) {
 		if s == nil {
 			s = c.DB.PutStream(c.Args[1])
 		}
-		changeRetention(c, s, r)
-		s.RequestMaintenance(c.Now)
+		changeRetention(c, c.Args[1], s, r)
+		s.RequestRetention(c.Now)
 	}
 	c.Out = wire.AppendSimple(c.Out, "OK")
 }
@@ -196,7 +211,7 @@ func quietRetention(c *Call) bool {
 		_, err := parseRetention(c.Args[2:])
 		return err != nil
 	}
-	r, err := retentionFor(s.Retention(), c.Args[2:])
+	r, err := retentionFor(c, s.Retention())
 	return err != nil || sameRetention(s.Retention(), r)
 }
 
@@ -211,10 +226,10 @@ func quietXQSet(c *Call) bool {
 	if err != nil {
 		return true
 	}
-	_, g, known := c.quietGroup(c.Args[1], c.Args[3])
+	s, g, known := c.quietGroup(c.Args[1], c.Args[3])
 	if g == nil {
 		return known
 	}
-	keepSticky(c.Args, &p, g.Policy())
-	return *g.Policy() == p
+	p, err = completePolicy(c, s, g, p)
+	return err != nil || *g.Policy() == p
 }

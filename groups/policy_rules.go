@@ -26,7 +26,8 @@ func (p *Policy) SortedBy() (field string, ok bool) {
 	return p.PriorityBy, p.Prioritized
 }
 
-func (p *Policy) sortsLike(o *Policy) bool {
+// SortsLike reports whether two policies have the same sub-queues, and serve them in the same way.
+func (p *Policy) SortsLike(o *Policy) bool {
 	return p.Ordered == o.Ordered && p.Fair == o.Fair && p.Prioritized == o.Prioritized &&
 		p.OrderBy == o.OrderBy && p.FairBy == o.FairBy && p.PriorityBy == o.PriorityBy
 }

@@ -98,7 +98,7 @@ func (g *Group) SetPolicy(p Policy) {
 	if !p.Queue() {
 		g.dropAborted()
 	}
-	if !p.sortsLike(was) {
+	if !p.SortsLike(was) {
 		g.subs.discard()
 		if _, sorts := p.SortedBy(); sorts {
 			g.subs = newSubqueues(g)

@@ -82,7 +82,7 @@ func (r *Rules) bytes() (n int64) {
 func (r *Rules) reconfigure(was *Policy) {
 	p := r.g.Policy()
 	r.filter, _ = filter.Decode(p.Filter)
-	sorted := !p.sortsLike(was)
+	sorted := !p.SortsLike(was)
 	if sorted || p.Filter != was.Filter {
 		r.ahead.resort = rebuild{running: !r.ahead.empty()}
 		r.clearQueued()
@@ -155,6 +155,9 @@ func (r *Rules) Queued(from, to streams.ID) (ids []streams.ID) {
 
 // Examined reports whether the group has looked ahead beyond an ID.
 func (r *Rules) Examined(id streams.ID) bool { return r != nil && id.Less(r.g.last) }
+
+// LastExamined returns the ID after which a group has neither delivered nor examined an entry.
+func LastExamined(g *Group) streams.ID { return g.last }
 
 // Done reports whether the group has delivered an entry ahead of its last-delivered ID, or has made it pending.
 func (r *Rules) Done(id streams.ID) bool { return r != nil && !r.g.last.Less(id) && !r.ahead.has(id) }

@@ -66,7 +66,7 @@ func trimPacked(s *Stream, t Trim, limit uint64) (last ID, more bool) {
 		c := w.first()
 		if !removes(uint64(c.live), c.entryBytes(), c.last) {
 			if !t.Approx {
-				s.trimChunk(c, t, MaxID, func(id ID) bool {
+				s.trimChunk(c, t, MaxID, nil, func(id ID) bool {
 					last = id
 					return true
 				})
@@ -157,6 +157,8 @@ func (s *Stream) LoadForTrim(t Trim) {
 // removesAll reports whether the trim removes an entire prefix of s, given the prefix's entry count, size and last ID.
 func (t Trim) removesAll(s *Stream, live uint64, bytes int64, last ID) bool {
 	switch {
+	case t.keeps(last):
+		return false
 	case t.Kind == TrimMaxLen:
 		return s.length-live >= t.MaxLen
 	case t.Kind == TrimMaxBytes:

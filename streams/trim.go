@@ -32,6 +32,9 @@ type Trim struct {
 
 	MaxBytes int64
 
+	// KeepFrom ends an exact trim before this ID, unless it is zero.
+	KeepFrom ID
+
 	// Approx removes only whole chunks, and never a chunk that contains an entry to be kept.
 	Approx bool
 	// WholeBlocks lets an approximate trim of a long stream stop before a cold block, so that it reads nothing.
@@ -53,6 +56,8 @@ func (s *Stream) Trim(t Trim, lim Limits) (removed uint64) {
 		return before - s.length
 	case t.Approx:
 		s.trimChunks(t, t.limit(lim))
+	case !t.KeepFrom.IsZero():
+		s.trimUntilKept(t)
 	case t.Kind == TrimMaxLen:
 		s.trimToLen(t.MaxLen)
 	case t.Kind == TrimMinID:
@@ -100,6 +105,29 @@ func (t Trim) covers(c *chunk, length uint64) bool {
 		return length-uint64(c.live) >= t.MaxLen
 	}
 	return c.last.Less(t.MinID)
+}
+
+// keeps reports whether KeepFrom protects an ID.
+func (t Trim) keeps(id ID) bool { return !t.KeepFrom.IsZero() && !id.Less(t.KeepFrom) }
+
+// trimUntilKept applies an exact trim of any kind. It visits each chunk that it removes.
+func (s *Stream) trimUntilKept(t Trim) {
+	for s.length > 0 {
+		c := s.head()
+		if !t.removesAll(s, uint64(c.live), c.entryBytes(), c.last) {
+			break
+		}
+		s.dropChunks(1)
+	}
+	bytes := s.EntryBytes()
+	if s.length == 0 || !t.removes(s.head().firstLive(), s.length, bytes) {
+		return
+	}
+	s.trimHead(func(e entry) bool {
+		remove := t.removes(e.id, s.length, bytes)
+		bytes -= int64(e.end - e.start)
+		return remove
+	})
 }
 
 // trimToLen keeps the newest maxLen entries.

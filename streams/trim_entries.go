@@ -16,6 +16,9 @@ func (s *Stream) TrimEntries(t Trim, lim Limits, upTo ID, shouldRemove func(ID) 
 type TrimRange struct {
 	From, UpTo ID
 	MaxVisited uint64
+	// KeepsNewest makes MaxLen and MaxBytes count only the entries from each one on. The trim then
+	// removes no entry that Stream.Trim would keep, however many older ones stay.
+	KeepsNewest bool
 }
 
 // TrimPart is like Stream.TrimEntries for a part of the stream. If it has ended at MaxVisited, rest is
@@ -28,6 +31,10 @@ func TrimPart(s *Stream, t Trim, lim Limits, p TrimRange, shouldRemove func(ID) 
 	if t.Approx {
 		limit = t.limit(lim)
 	}
+	var older *Part
+	if p.KeepsNewest {
+		older = new(s.partBefore(p.From))
+	}
 	w, visited := s.walkIDs(), uint64(0)
 	w.from = p.From
 	for c := w.first(); c != nil && uint64(c.live) <= limit-removed; {
@@ -37,7 +44,7 @@ func TrimPart(s *Stream, t Trim, lim Limits, p TrimRange, shouldRemove func(ID) 
 		}
 		visited += uint64(c.live)
 		next := w.next(c, nil) // advance first, because c may be dropped
-		n, more := s.trimChunk(c, t, p.UpTo, shouldRemove)
+		n, more := s.trimChunk(c, t, p.UpTo, older, shouldRemove)
 		removed += n
 		if !more {
 			break
@@ -50,25 +57,43 @@ func TrimPart(s *Stream, t Trim, lim Limits, p TrimRange, shouldRemove func(ID) 
 	return removed, rest
 }
 
-// trimChunk trims chunk c and reports whether the trim continues with the next chunk.
-func (s *Stream) trimChunk(c *chunk, t Trim, upTo ID, shouldRemove func(ID) bool) (removed uint64, more bool) {
+// partBefore counts the entries below id.
+func (s *Stream) partBefore(id ID) Part {
+	if !s.firstID.Less(id) {
+		return Part{}
+	}
+	before, _ := id.Prev()
+	return Part{s.length, s.EntryBytes()}.without(s.PartAfter(before))
+}
+
+// trimChunk trims chunk c and reports whether the trim continues with the next chunk. Unless older is nil,
+// it holds the entries before c, which do not count toward the limit, and gains those that c keeps.
+func (s *Stream) trimChunk(c *chunk, t Trim, upTo ID, older *Part, shouldRemove func(ID) bool) (removed uint64, more bool) {
 	toRemove := make([]bool, c.count)
 	more = true
-	bytes := s.EntryBytes()
+	counted := Part{s.length, s.EntryBytes()}
+	if older != nil { // a chunk that was rebuilt since the previous part may be counted twice
+		counted = Part{counted.Entries - min(counted.Entries, older.Entries), counted.Bytes - older.Bytes}
+	}
 	for i, off := 0, 0; off < len(c.buf); i++ {
 		e := c.entryAt(off)
 		off = e.end
 		if c.isDead(i) {
 			continue
 		}
-		if upTo.Less(e.id) || !t.removes(e.id, s.length-removed, bytes) {
+		if upTo.Less(e.id) || !t.removes(e.id, counted.Entries, counted.Bytes) {
 			more = false
 			break
 		}
-		if shouldRemove(e.id) {
+		one := Part{1, int64(c.sizeOf(e))}
+		switch {
+		case shouldRemove(e.id):
 			toRemove[i] = true
 			removed++
-			bytes -= int64(c.sizeOf(e))
+			counted = counted.without(one)
+		case older != nil:
+			older.add(one)
+			counted = counted.without(one)
 		}
 	}
 	if removed > 0 {
@@ -78,12 +103,19 @@ func (s *Stream) trimChunk(c *chunk, t Trim, upTo ID, shouldRemove func(ID) bool
 	return removed, more
 }
 
+// Exceeds reports whether a stream's first entry is beyond the limit of a trim.
+func Exceeds(s *Stream, t Trim) bool {
+	return s.length > 0 && t.removes(s.firstID, s.length, s.EntryBytes())
+}
+
 // removes reports whether the trim would remove the entry with this ID from a stream of the given length and size.
 func (t Trim) removes(id ID, length uint64, bytes int64) bool {
-	switch t.Kind {
-	case TrimMaxLen:
+	switch {
+	case t.keeps(id):
+		return false
+	case t.Kind == TrimMaxLen:
 		return length > t.MaxLen
-	case TrimMaxBytes:
+	case t.Kind == TrimMaxBytes:
 		return bytes > t.MaxBytes
 	}
 	return id.Less(t.MinID)

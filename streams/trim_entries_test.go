@@ -66,3 +66,43 @@ func liveIDs(s *streams.Stream) (ids []streams.ID) {
 	}
 	return ids
 }
+
+// With KeepFrom or KeepsNewest, a trim removes what the plain one does, except the entries that must stay.
+func TestTrimAroundKeptEntries(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s, lim := streams.New(), streams.Limits{MaxEntries: 3}
+		for i := range rapid.IntRange(0, 20).Draw(t, "entries") {
+			s.Append(streams.ID{Ms: uint64(i + 1)}, [][]byte{[]byte("f"), make([]byte, i%4)}, lim)
+			if rapid.IntRange(0, 4).Draw(t, "deleted") == 0 {
+				s.Delete(s.LastID())
+			}
+		}
+		limit := rapid.Uint64Range(0, 22).Draw(t, "limit")
+		trim := rapid.SampledFrom([]streams.Trim{
+			{Kind: streams.TrimMaxLen, MaxLen: limit}, {Kind: streams.TrimMinID, MinID: streams.ID{Ms: limit}},
+			{Kind: streams.TrimMaxBytes, MaxBytes: int64(8 * limit)},
+		}).Draw(t, "trim")
+		plain := s.Clone()
+		plain.Trim(trim, lim)
+		check := func(got *streams.Stream, stays func(streams.ID) bool) {
+			want := slices.DeleteFunc(liveIDs(s), func(id streams.ID) bool { return !plain.Has(id) && !stays(id) })
+			if !slices.Equal(liveIDs(got), want) {
+				t.Fatalf("%v left, want %v", liveIDs(got), want)
+			}
+			streams.CheckInvariants(t, got)
+		}
+
+		inParts, keep := s.Clone(), rapid.Uint32().Draw(t, "kept")
+		isKept := func(id streams.ID) bool { return keep&(1<<id.Ms) != 0 }
+		part := streams.TrimRange{UpTo: streams.MaxID, MaxVisited: 2, KeepsNewest: true}
+		for more := true; more; more = !part.From.IsZero() {
+			_, part.From = streams.TrimPart(inParts, trim, lim, part, func(id streams.ID) bool { return !isKept(id) })
+		}
+		check(inParts, isKept)
+
+		bounded := s.Clone()
+		trim.KeepFrom = streams.ID{Ms: rapid.Uint64Range(1, 22).Draw(t, "first kept")}
+		bounded.Trim(trim, lim)
+		check(bounded, func(id streams.ID) bool { return !id.Less(trim.KeepFrom) })
+	})
+}

@@ -23,9 +23,10 @@ const (
 // corrected lists the promised lines that were wrong, with the reason for the change.
 var corrected = map[string]string{
 	`setting stream-idmp-maxsize: flag --stream-idmp-maxsize, variable MILLRACE_STREAM_IDMP_MAXSIZE, key stream-idmp-maxsize, default "100"`: "a repeated XADD added an entry again long before stream-idmp-duration was over",
-	"command millrace|nodes: arity 2, admin, noscript": "a node that waits for a majority refused it, with flags that say so",
-	"json of millrace cluster status, : bool":          "an unexported field, which the JSON never had",
-	"json of millrace top, nodes.move.: object":        "an embedded struct, whose fields the JSON has directly in nodes.move",
+	"command millrace|nodes: arity 2, admin, noscript":        "a node that waits for a majority refused it, with flags that say so",
+	"json of millrace cluster status, : bool":                 "an unexported field, which the JSON never had",
+	"json of millrace top, nodes.move.: object":               "an embedded struct, whose fields the JSON has directly in nodes.move",
+	"json of millrace top, group_warnings.trims_unique: text": "it was present only while retention could delete the open jobs of a group",
 }
 
 // A program that works with a released version works with every later one. If a line in the list is removed or changed, some program,

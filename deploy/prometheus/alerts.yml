@@ -27,6 +27,8 @@ groups:
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_paused * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_parked
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_parked * on (job, instance) group_left (cluster_id) millrace:node)
+      - record: millrace:group_holds_retention
+        expr: max by (job, cluster_id, db, stream, group) (millrace_group_holds_retention * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_ack_wait_seconds
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_ack_wait_seconds * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_timing_out
@@ -242,6 +244,13 @@ groups:
         annotations:
           summary: "group {{ $labels.group }} of stream {{ $labels.stream }} has {{ $value }} parked jobs"
           action: A worker rejected them with FATAL. Set DEADLETTER to move them to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.
+      - alert: MillraceRetentionHeld # also during a pause, because the stream grows
+        expr: last_over_time(millrace:group_holds_retention[3m]) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "group {{ $labels.group }} holds stream {{ $labels.stream }} beyond its retention limit"
+          action: Retention keeps unfinished jobs, so the stream grows. Start or add workers, and retry parked jobs. REFUSE limits the backlog. To discard jobs, set EXPIRE, or delete the group if it is abandoned.
       - alert: MillraceDeadLetters
         expr: increase(millrace:group_dead_letters[10m]) > 0 unless last_over_time(millrace:group_paused[3m]) == 1
         labels: {severity: warning}

@@ -192,6 +192,22 @@ tests:
           - {labels: '{alertname="MillraceEntryUnfinished",cluster_id="a"}', value: 1}
           - {labels: '{alertname="MillraceDeadLetters",cluster_id="a"}', value: 1}
 
+  - name: a paused queue that holds its stream beyond a limit is named
+    interval: 15s
+    input_series:
+      - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x60}
+      - {series: 'millrace_group_paused{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 1x60}
+      - {series: 'millrace_group_holds_retention{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 1x30 0x30}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MillraceRetentionHeld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: millrace, cluster_id: a, db: db0, stream: jobs, group: crew}
+            exp_annotations:
+              summary: group crew holds stream jobs beyond its retention limit
+              action: Retention keeps unfinished jobs, so the stream grows. Start or add workers, and retry parked jobs. REFUSE limits the backlog. To discard jobs, set EXPIRE, or delete the group if it is abandoned.
+      - {eval_time: 12m, alertname: MillraceRetentionHeld, exp_alerts: []}
+
   - name: a long job raises alerts only beyond ACKWAIT
     interval: 15s
     input_series:

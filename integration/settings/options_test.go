@@ -103,6 +103,12 @@ var limits = []string{"MAXLEN", "MAXBYTES", "MAXAGE"}
 
 func (args arguments) trims() bool { return slices.ContainsFunc(limits, args.has) }
 
+// reordersKeys reports whether group g asks for another order than that of COMPACTBY.
+func (args arguments) reordersKeys() bool {
+	other := args.has("FAIRBY") || args.has("PRIORITYBY") || (args.has("ORDERBY") && args["ORDERBY"][0] != keyField)
+	return args.has("COMPACTBY") && other
+}
+
 // accepts reports whether the filter of group g passes an entry.
 func (args arguments) accepts(e entry) bool {
 	filter := args["FILTER"]

@@ -33,9 +33,8 @@ const (
 
 // excuses has the warnings that tell an operator that a promise does not hold.
 var excuses = map[promise][]overview.Kind{
-	requestsRun:  {"unique-trimmed"},
 	neverStuck:   {"retention-blocked", "stream-full"},
-	readersAgree: {"compaction-unordered", "compaction-filtered"},
+	readersAgree: {"compaction-filtered"},
 }
 
 // bases has the options to which each pair is added.
@@ -70,11 +69,15 @@ func simulatePair(t *testing.T, tokens []string) {
 		}
 		m := newMachine(t, table, seed)
 		m.transcript = []string{fmt.Sprint("-seed ", seed, " -seeds 1")}
+		if args.reordersKeys() {
+			checkRejected(m, args)
+			continue
+		}
 		r := newRun(m, args, rng)
 		for step := range stepsPerRun {
 			r.step()
 			r.excuseTrimmed()
-			if step%10 == 0 || args.has("ACKED") { // it is expensive, but a key may be revived only briefly
+			if step%10 == 0 || args.has("ACKED") || args.has("ACKWAIT") { // it is expensive, but a key may be revived only briefly
 				r.checkLatest()
 			}
 		}
@@ -88,6 +91,14 @@ func simulatePair(t *testing.T, tokens []string) {
 	}
 }
 
+func checkRejected(m *machine, args arguments) {
+	m.do("XQ.SET jobs %s", args.in(queueopts.Stream))
+	m.do("XGROUP CREATE jobs g 0")
+	if reply := m.query("XQ.SET jobs GROUP g " + args.in(queueopts.Group)); !strings.Contains(reply, "is ordered by its COMPACTBY field") {
+		m.fail("an order that can undo a change gets the reply %s", reply)
+	}
+}
+
 func hashOf(tokens []string) (hash uint64) {
 	for _, c := range strings.Join(tokens, " ") {
 		hash = 31*hash + uint64(c)
@@ -95,8 +106,7 @@ func hashOf(tokens []string) (hash uint64) {
 	return hash
 }
 
-// drawArguments returns false if the options exclude each other. In many runs it adds what the guides
-// advise, because the warning about a missing option would excuse the pair.
+// drawArguments returns false if the options exclude each other. In many runs it adds what the guides advise.
 func drawArguments(tokens []string, rng *rand.Rand) (_ arguments, ok bool) {
 	var all options
 	for _, token := range tokens {
@@ -110,12 +120,8 @@ func drawArguments(tokens []string, rng *rand.Rand) (_ arguments, ok bool) {
 	if slices.ContainsFunc(limits, all.has) && rng.IntN(2) == 0 {
 		all, _ = all.with(queueopts.All.Find("ACKED"), rng)
 	}
-	if !all.has("COMPACTBY") || !all.has("ACKWAIT") || all.has("EXCLUSIVE") || rng.IntN(4) == 0 {
-		return all.draw(rng), true
-	}
-	all, ordered := all.with(queueopts.All.Find("ORDERBY"), rng)
 	args := all.draw(rng)
-	if ordered {
+	if args.has("COMPACTBY") && args.has("ORDERBY") && rng.IntN(4) > 0 {
 		args["ORDERBY"] = []string{keyField}
 	}
 	return args, true
@@ -165,24 +171,22 @@ func (r *run) removed(latest entry, stored []entry) bool {
 	return (r.deleted[latest.key] || r.args.trims()) && !hasValue(stored, latest.value)
 }
 
-// excuseTrimmed forgets the requests that the operator has allowed retention to delete. A request that an
-// older job has absorbed must survive half of MAXAGE, and must not be lost to MAXLEN or MAXBYTES.
+// holds reports whether retention keeps the entries that a group has not finished.
+func (r *run) holds(g *group) bool { return g.queue || r.args.has("ACKED") || r.args.has("UNIQUEBY") }
+
+// excuseTrimmed forgets the requests that the operator has allowed retention to delete.
 func (r *run) excuseTrimmed() {
-	if r.compacts() || !r.args.trims() || r.args.has("ACKED") {
+	if r.compacts() || !r.args.trims() {
 		return
 	}
 	stored := r.stored()
 	bySize := r.args.has("MAXLEN") || r.args.has("MAXBYTES")
 	for _, g := range r.groups {
-		for value, q := range g.owed {
-			old := r.args.has("MAXAGE") && r.now-q.at >= r.args.number("MAXAGE")/2
-			if hasValue(stored, value) {
-				continue
+		for value, at := range g.owed {
+			old := r.args.has("MAXAGE") && r.now-at >= r.args.number("MAXAGE")
+			if !r.holds(g) && (old || bySize) && !hasValue(stored, value) {
+				delete(g.owed, value)
 			}
-			if !old && (q.absorbed || !bySize) {
-				r.broken(requestsRun, g.name, "job %s was trimmed before group %s received it", value, g.name)
-			}
-			delete(g.owed, value)
 		}
 	}
 }
@@ -245,7 +249,7 @@ func (r *run) checkReaders() {
 	for _, g := range r.groups {
 		for _, key := range keys {
 			e := r.latest[key]
-			mustArrive := e.tombstone && r.args.has("ACKED") && !r.deleted[key]
+			mustArrive := e.tombstone && r.holds(g) && !r.deleted[key]
 			skipsKey := !g.accepts(entry{key: key, other: "1"})
 			if skipsKey || r.removed(e, stored) && !mustArrive {
 				continue

@@ -22,12 +22,6 @@ type run struct {
 	deleted map[string]bool  // the keys whose latest entry XDEL has removed
 }
 
-// request is an XADD that has succeeded.
-type request struct {
-	at       int64
-	absorbed bool
-}
-
 var keys = []string{"1", "2", "3", "4"}
 
 func newRun(m *machine, args arguments, rng *rand.Rand) *run {
@@ -44,7 +38,7 @@ func (r *run) create(name string) *group {
 	r.do("XGROUP CREATE jobs %s 0", name)
 	return &group{
 		name: name, accepts: func(entry) bool { return true }, workers: []*worker{{name: "a"}},
-		owed: map[string]request{}, rebuilt: state{},
+		owed: map[string]int64{}, rebuilt: state{},
 	}
 }
 
@@ -108,7 +102,7 @@ func (r *run) add() bool {
 	delete(r.deleted, e.key)
 	for _, g := range r.groups {
 		if g.accepts(e) {
-			g.owed[job.value] = request{at: r.now, absorbed: absorbed}
+			g.owed[job.value] = r.now
 		}
 	}
 	return true

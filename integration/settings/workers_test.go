@@ -45,7 +45,7 @@ type group struct {
 	queue   bool
 	accepts func(entry) bool
 	workers []*worker
-	owed    map[string]request // by the value of the job, the last request that no delivery has followed
+	owed    map[string]int64 // by the value of the job, the time of the last request that no delivery has followed
 	rebuilt state
 	applied []string // the IDs that a plain group has yet to acknowledge
 }

@@ -36,19 +36,19 @@ const (
 	StaleDefinition = "stale-definition"
 
 	// commands
-	ShardMovesEarly     = "shard-moves-early"
-	BatchImportedTwice  = "parcel-taken-twice"
-	RetentionOutOfOrder = "retention-out-of-order"
+	ShardMovesEarly      = "shard-moves-early"
+	BatchImportedTwice   = "parcel-taken-twice"
+	RetentionOutOfOrder  = "retention-out-of-order"
+	RetentionDeletesJobs = "retention-deletes-jobs"
+
+	// internal/state/keyspace
+	QueueUnordered = "queue-unordered"
 
 	// server/backup/archiver
 	EmptyPlaceGivesLease = "empty-place-gives-lease"
 
 	// server/backup/standby
 	TakeoverDoesNotWait = "takeover-does-not-wait"
-
-	// server/observe/streamstats
-	ReorderingUnreported   = "reordering-unreported"
-	LostRequestsUnreported = "lost-requests-unreported"
 
 	// server/observe/overview
 	CopiesNotNamed = "copies-not-named"

@@ -40,6 +40,7 @@ type Stream struct {
 	First, Last uint64   // IDs of its first and last entry, 0 when it is empty
 	Scheduled   int      // entries scheduled to be added later
 	Settings    []string // the stream's XQ.SET options
+	Level       uint32   `json:",omitzero"` // the feature level, which decides what those options do; 0 from older versions
 	Groups      int
 	Shown       []Group // the first groups by name; if the list is truncated, late groups come first
 	Topic       *Topic  `json:",omitzero"` // nil for a plain stream
@@ -162,6 +163,8 @@ type Queue struct {
 
 	TimesOut bool    `json:"times_out,omitempty"` // entries keep outlasting ACKWAIT
 	Blocker  Blocker `json:"blocker,omitzero"`    // the oldest one
+
+	HoldsRetention bool `json:"holds_retention,omitempty"` // see GroupWarning.HeldLimit
 }
 
 // AckWait returns the ACKWAIT setting, or 0 for a plain group.

@@ -94,6 +94,7 @@ func (s *Stream) addShards(o *Stream) {
 	s.OnDisk += o.OnDisk
 	s.BytesOnDisk += o.BytesOnDisk
 	s.Scheduled += o.Scheduled
+	s.Level = min(s.Level, o.Level)
 	s.Keys = s.Keys.plus(o.Keys)
 	s.First = min(cmp.Or(s.First, o.First), cmp.Or(o.First, s.First))
 	s.Last = max(s.Last, o.Last)
@@ -129,6 +130,7 @@ func (g *Group) add(o *Group) {
 	g.Queue.Parked += o.Queue.Parked
 	g.Queue.Blocked = g.Queue.Blocked || o.Queue.Blocked
 	g.Queue.TimesOut = g.Queue.TimesOut || o.Queue.TimesOut
+	g.Queue.HoldsRetention = g.Queue.HoldsRetention || o.Queue.HoldsRetention
 	g.Rules.add(&o.Rules)
 	if delivers {
 		g.Rules.BlockedBy = ""

@@ -28,8 +28,8 @@ type GroupWarning struct {
 	DisablesUnique bool `json:"disables_unique,omitempty"`
 	// ReordersKey is the COMPACTBY field, if the group is a work queue that does not keep the order of its values.
 	ReordersKey display.Text `json:"reorders_key,omitempty"`
-	// TrimsUnique is MAXLEN or MAXBYTES, if that can delete a job that has just absorbed a request. It needs no group.
-	TrimsUnique string `json:"trims_unique,omitempty"`
+	// HeldLimit is MAXLEN, MAXBYTES or MAXAGE, if the group's unfinished jobs hold the stream beyond that limit.
+	HeldLimit string `json:"held_limit,omitempty"`
 	// TrimsKeys is a retention limit of a compacted stream, which deletes latest entries too. It needs no group.
 	TrimsKeys string `json:"trims_keys,omitempty"`
 	// AwaitsMemory is set if the stream's index for COMPACTBY cannot grow, because memory is nearly full.
@@ -51,7 +51,7 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		to.HoldsCompaction = to.HoldsCompaction || from.HoldsCompaction
 		to.DisablesUnique = to.DisablesUnique || from.DisablesUnique
 		to.ReordersKey = cmp.Or(to.ReordersKey, from.ReordersKey)
-		to.TrimsUnique = cmp.Or(to.TrimsUnique, from.TrimsUnique)
+		to.HeldLimit = cmp.Or(to.HeldLimit, from.HeldLimit)
 		to.TrimsKeys = cmp.Or(to.TrimsKeys, from.TrimsKeys)
 		to.AwaitsMemory = to.AwaitsMemory || from.AwaitsMemory
 		to.FullBy = cmp.Or(to.FullBy, from.FullBy)

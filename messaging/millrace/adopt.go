@@ -28,6 +28,10 @@ func (m *member) adoptGroup(ctx context.Context, topic string, l layout) error {
 	if err != nil {
 		return err
 	}
+	if field := compactionOf(stream.Settings).key; field != "" && field != m.orderBy(l) && m.orderBy(l) != "" {
+		return messaging.Permanent(fmt.Errorf("%q is compacted by %q, and its queues are ordered by that field, but this worker needs ORDERBY %s; use another topic",
+			topic, field, m.orderBy(l)))
+	}
 	isNew := len(group.Settings) == 0 && group.Deliveries == 0 && group.Pending == 0
 	if !isNew {
 		if err := m.checkAdoptable(group, l); err != nil {

@@ -47,9 +47,9 @@ type Broker struct {
 	// up to 256, and needs Millrace 0.4.0 on every node. Message.Key selects the shard. Existing topics are used as they are, with or
 	// without Shards. Limits of length and size apply to each shard.
 	Shards int
-	// ChangeFeeds makes groups read a compacted topic in the order of its COMPACTBY field, instead of
-	// that of Message.Key. The field is then the default for Message.Key, and the TOMBSTONE field is
-	// always a header. It does not apply to a Consumer with Defaults.
+	// ChangeFeeds makes groups read every compacted topic as a change feed, even if it is compacted later.
+	// Otherwise they do so if its COMPACTBY field is not that of Message.Key. The field is then the default
+	// for Message.Key, and a true TOMBSTONE field is a header. It does not apply to a Consumer with Defaults.
 	ChangeFeeds bool
 	// Logger receives the warnings about the deprecated fields; default slog.Default.
 	Logger *slog.Logger

@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
@@ -22,17 +23,17 @@ func compactionOf(settings []string) compaction {
 	return compaction{queueopts.First(settings, "COMPACTBY"), queueopts.First(settings, "TOMBSTONE")}
 }
 
-// expose makes the entry's key the default for Message.Key, and its tombstone field a header. It also sets
+// expose makes the entry's key the default for Message.Key, and the field of a tombstone a header. It also sets
 // Origin: a change that repeats an earlier one of its key is no duplicate, whatever its ID.
 func (c compaction) expose(m *messaging.Message, e *entry) {
 	if c.key != "" && m.Origin == "" {
 		m.Origin = e.origin(m.Topic)
 	}
-	if key, ok := e.first(c.key); ok && m.Key == "" {
+	if key, _ := e.first(c.key); !filter.IsNull(key) && m.Key == "" {
 		m.Key = key
 	}
-	value, isTombstone := e.first(c.tombstone)
-	if _, isHeader := m.Headers[c.tombstone]; !isTombstone || isHeader {
+	value, _ := e.first(c.tombstone)
+	if _, isHeader := m.Headers[c.tombstone]; !filter.IsTrue(value) || isHeader {
 		return
 	}
 	if m.Headers == nil {
@@ -56,12 +57,11 @@ type feedCheck struct {
 	until   time.Time
 }
 
-// joinFeed returns the layout with which the member reads a topic. Even without ChangeFeeds, it keeps
-// an operator's ORDERBY on the COMPACTBY field.
+// joinFeed returns the layout with which the member reads a topic. Even without ChangeFeeds, it follows
+// the server, which orders the group by the COMPACTBY field.
 func (m *member) joinFeed(ctx context.Context, topic string, l layout, stream xqreply.Info, group xqreply.Group) layout {
 	c := compactionOf(stream.Settings)
-	isOperators := c.key != l.orderField() && c.key == queueopts.First(group.Settings, "ORDERBY")
-	if c.key == "" || !(m.ChangeFeeds || isOperators) {
+	if c.key == "" || (!m.ChangeFeeds && c.key == l.orderField()) {
 		return l
 	}
 	if group.Deliveries == 0 {

@@ -35,7 +35,7 @@ type TopicSettings struct {
 	UniqueBy string
 	// CompactBy names a field too. The topic then keeps only the latest message for each value, those that
 	// are younger than CompactAfter (by default 10 minutes), and those that a group still needs. A message
-	// with the header that Tombstone names deletes its key. They need Millrace 0.7, and exclude UniqueBy.
+	// with a true value in the header that Tombstone names deletes its key. They need Millrace 0.7, and exclude UniqueBy.
 	CompactBy, Tombstone string
 	CompactAfter         time.Duration
 	// Unset turns off settings, by their names in XQ.SET, such as "MAXAGE".

@@ -110,6 +110,7 @@ var ofGroups = []metric[stats.Group]{
 	{"millrace_group_backlog", "Entries that need a consumer now or have one; during a pause, only those in flight.", gauge, func(g *stats.Group) float64 { return float64(g.Backlog()) }},
 	{"millrace_group_lag_blocked", "Undelivered entries that ORDERBY, KEYLIMIT or KEYRATE holds back.", gauge, func(g *stats.Group) float64 { return float64(g.Queue.LagBlocked) }},
 	{"millrace_group_parked", "Pending entries that have failed permanently in a queue without DEADLETTER.", gauge, func(g *stats.Group) float64 { return float64(g.Queue.Parked) }},
+	{"millrace_group_holds_retention", "1 while the group's unfinished jobs hold the stream beyond a retention limit without ACKED.", gauge, func(g *stats.Group) float64 { return oneIf(g.Queue.HoldsRetention) }},
 	{"millrace_group_ack_wait_seconds", "The ACKWAIT setting; 0 for a plain group.", gauge, func(g *stats.Group) float64 { return g.Queue.AckWait().Seconds() }},
 	{"millrace_group_timing_out", "1 while jobs keep outlasting ACKWAIT.", gauge, func(g *stats.Group) float64 { return oneIf(g.Queue.TimesOut) }},
 	{"millrace_group_late", "1 while an entry has waited longer than group-may-lag.", gauge, func(g *stats.Group) float64 { return oneIf(g.Late) }},

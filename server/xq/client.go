@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	"github.com/redis/go-redis/v9"
 
@@ -49,18 +48,18 @@ func (c Client) Count(stream, from, to string) (int, error) {
 	return c.Do("MILLRACE", "COUNT", stream, from, to).Int()
 }
 
-// NewestFields returns the field names of each of a stream's newest n entries.
-func (c Client) NewestFields(stream string, n int) ([][]string, error) {
+// NewestFields returns the alternating names and values of each of a stream's newest n entries.
+func (c Client) NewestFields(stream string, n int) ([][][]byte, error) {
 	entries, err := c.Do("XREVRANGE", stream, "+", "-", "COUNT", n).Slice()
-	names := make([][]string, len(entries))
+	fields := make([][][]byte, len(entries))
 	for i, e := range entries {
 		_, texts := redisconn.Entry(e)
-		for pair := range slices.Chunk(texts, 2) {
-			name, _ := pair[0].(string)
-			names[i] = append(names[i], name)
+		for _, text := range texts {
+			word, _ := text.(string)
+			fields[i] = append(fields[i], []byte(word))
 		}
 	}
-	return names, err
+	return fields, err
 }
 
 // Range runs XQ.RANGE. next is empty at the end of the range.

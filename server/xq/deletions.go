@@ -16,7 +16,7 @@ const SafePause = 250 * time.Millisecond
 // History counts what a stream has lost.
 type History struct {
 	Removed    int64      // entries that were deleted, trimmed or compacted
-	MaxDeleted streams.ID // the highest ID of a compacted tombstone, or of an entry that XDEL deleted
+	MaxDeleted streams.ID // the highest ID of a compacted tombstone, or of an entry deleted by XDEL or after a held job
 }
 
 // History runs XINFO STREAM.

@@ -1706,11 +1706,11 @@ func (x *Shard) GetLength() int64 {
 // The limits of a stream. An absent limit is off.
 type Retention struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The number, the total size and the age beyond which the oldest entries are deleted.
+	// The number, the total size and the age beyond which the oldest entries are deleted, except the unfinished jobs of work queues.
 	MaxLength *int64 `protobuf:"varint,1,opt,name=max_length,json=maxLength,proto3,oneof" json:"max_length,omitempty"`
 	MaxBytes  *int64 `protobuf:"varint,2,opt,name=max_bytes,json=maxBytes,proto3,oneof" json:"max_bytes,omitempty"`
 	MaxAgeMs  *int64 `protobuf:"varint,3,opt,name=max_age_ms,json=maxAgeMs,proto3,oneof" json:"max_age_ms,omitempty"`
-	// Whether to keep entries that a group has not acknowledged. With a max_length of 0, entries are deleted once acknowledged.
+	// Whether to keep entries that any group has not acknowledged. With a max_length of 0, entries are deleted once acknowledged.
 	AcknowledgedOnly *bool `protobuf:"varint,4,opt,name=acknowledged_only,json=acknowledgedOnly,proto3,oneof" json:"acknowledged_only,omitempty"`
 	// The number and the total size of entries at which appends are rejected.
 	RefuseLength *int64 `protobuf:"varint,5,opt,name=refuse_length,json=refuseLength,proto3,oneof" json:"refuse_length,omitempty"`
@@ -1723,7 +1723,7 @@ type Retention struct {
 	CompactBy *string `protobuf:"bytes,9,opt,name=compact_by,json=compactBy,proto3,oneof" json:"compact_by,omitempty"`
 	// With compact_by, the age below which no entry is compacted. Default: 10 minutes.
 	CompactAfterMs *int64 `protobuf:"varint,10,opt,name=compact_after_ms,json=compactAfterMs,proto3,oneof" json:"compact_after_ms,omitempty"`
-	// With compact_by, the name of a field that marks an entry's key as deleted.
+	// With compact_by, the name of a field that marks an entry's key as deleted, unless it is empty, 0, false or null.
 	Tombstone     *string `protobuf:"bytes,11,opt,name=tombstone,proto3,oneof" json:"tombstone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

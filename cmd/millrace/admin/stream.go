@@ -184,7 +184,7 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 			info, err := a.XQ(ctx).Info(name)
 			return info.Bytes, err
 		},
-		Newest: func(n int) ([][]string, error) { return a.XQ(ctx).NewestFields(name, n) },
+		Newest: func(n int) ([][][]byte, error) { return a.XQ(ctx).NewestFields(name, n) },
 	})
 	switch lost := overview.LostKeys(s.Settings, next); {
 	case excess != "" && lost != "":

@@ -228,7 +228,7 @@ func (t *tail) trimmedPast(ctx context.Context) bool {
 		return changed && afterCursor(trimmed)
 	}
 	if older, err := t.session.Do(ctx, "XREVRANGE", t.Stream, t.cursor, "-", "COUNT", 1).Slice(); err != nil || len(older) > 0 {
-		return false
+		return t.session.XQ(ctx).GapAfter(t.Stream, t.cursor)
 	}
 	info, err := t.session.Do(ctx, "XINFO", "STREAM", t.Stream).Result()
 	return err != nil || afterCursor(redisconn.FieldsOf(info).Text("last-generated-id"))

@@ -1,5 +1,5 @@
 // Package keyed is the index of a stream's entries by the value of one field, their key. A stream
-// with COMPACTBY indexes all entries that have the field. One with UNIQUEBY indexes its open jobs.
+// with COMPACTBY indexes all entries that have a key. One with UNIQUEBY indexes its open jobs.
 //
 // The index has two parts. The ledger lists the indexed entries in ID order, each with a state and a
 // position that never changes. The table maps the hash of each key to the position of its latest

@@ -3,6 +3,7 @@ package keyed
 import (
 	"unsafe"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -111,7 +112,7 @@ func (x *Index) Orphaned(id streams.ID, fields [][]byte) bool {
 	if !ok || x.ledger.state(p).isLatest() {
 		return false
 	}
-	key, _ := x.KeyOf(fields)
+	key, _ := x.KeyOf(fields, feature.First) // it is indexed, at whichever level
 	_, ok = x.find(key)
 	return !ok
 }
@@ -126,17 +127,17 @@ func (x *Index) find(key Key) (p place, ok bool) {
 
 // Add records an entry that was appended to the stream. With UNIQUEBY, the entry is not open, and
 // closes the job of its key.
-func (x *Index) Add(id streams.ID, fields [][]byte) {
+func (x *Index) Add(id streams.ID, fields [][]byte, level uint32) {
 	if !x.complete {
 		x.scan.rewind(id)
 		return
 	}
-	key, ok := x.KeyOf(fields)
+	key, ok := x.KeyOf(fields, level)
 	switch {
 	case !ok:
 	case x.Compacts:
 		x.pass.exclude(id)
-		x.put(key, id, x.stateOf(fields))
+		x.put(key, id, x.stateOf(fields, level))
 	default:
 		if p, open := x.find(key); open {
 			x.ledger.remove(p)

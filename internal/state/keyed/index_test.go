@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/streams"
@@ -60,7 +61,7 @@ func (s *subject) add(key string, tombstone bool) streams.ID {
 		fields = append(fields, []byte("gone"), nil)
 	}
 	s.stream.Append(id, fields, streams.DefaultLimits)
-	s.index.Add(id, fields)
+	s.index.Add(id, fields, feature.Newest)
 	if old := s.latest[key]; old != nil {
 		old.replaced = true
 		s.older[key]++
@@ -265,7 +266,7 @@ func TestBuildKeepsUpWithProducers(t *testing.T) {
 			s.add(fmt.Sprint((steps*31+i)%keys), false)
 		}
 		s.restore()
-		s.index.Build(s.stream, s.index.Budget(keyed.StepBudget, s.stream))
+		s.index.Build(s.stream, s.index.Budget(keyed.StepBudget, s.stream), feature.Newest)
 	}
 	s.compare(keys)
 }

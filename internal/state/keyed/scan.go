@@ -1,6 +1,7 @@
 package keyed
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -26,10 +27,10 @@ func (x *Index) Building() bool { return x.scan.running }
 func (x *Index) Grows() bool { return !x.complete }
 
 // Build indexes the next entries of the stream. If reading one panics, the next call begins there.
-func (x *Index) Build(s *streams.Stream, b Budget) {
+func (x *Index) Build(s *streams.Stream, b Budget, level uint32) {
 	x.added = s.EntriesAdded()
 	ended := x.readUnindexed(s, b, func(id streams.ID, fields [][]byte) {
-		x.index(id, fields)
+		x.index(id, fields, level)
 		x.scan.from, _ = id.Next()
 	})
 	if ended {
@@ -64,12 +65,16 @@ func (x *Index) readUnindexed(s *streams.Stream, b Budget, visit func(streams.ID
 	return false
 }
 
-func (x *Index) index(id streams.ID, fields [][]byte) {
-	key, ok := x.KeyOf(fields)
+func (x *Index) index(id streams.ID, fields [][]byte, level uint32) {
+	keyLevel := level
+	if x.complete {
+		keyLevel = feature.First // an entry of the ledger keeps its key
+	}
+	key, ok := x.KeyOf(fields, keyLevel)
 	if !ok {
 		return
 	}
-	want := x.stateOf(fields)
+	want := x.stateOf(fields, level)
 	if !x.complete {
 		x.put(key, id, want)
 		return

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/filter"
 )
 
@@ -38,26 +39,31 @@ func (s *Settings) delay() int64 {
 	return DefaultCompactAfter
 }
 
-// KeyOf returns the key of an entry, or false if the entry lacks the field.
-func (s *Settings) KeyOf(fields [][]byte) (Key, bool) {
+// IsKey reports whether a value of the field is a key at a feature level.
+func IsKey(value []byte, level uint32) bool {
+	return level < feature.FalseAndNull || !filter.IsNull(string(value))
+}
+
+// KeyOf returns the key of an entry at a feature level, or false if it has none.
+func (s *Settings) KeyOf(fields [][]byte, level uint32) (Key, bool) {
 	value, ok := filter.Value(fields, s.Field())
-	if !ok {
+	if !ok || !IsKey(value, level) {
 		return Key{}, false
 	}
 	return Sum(value), true
 }
 
-// IsTombstone reports whether an entry has the TOMBSTONE field.
-func (s *Settings) IsTombstone(fields [][]byte) bool {
+// IsTombstone reports whether an entry deletes its key at a feature level.
+func (s *Settings) IsTombstone(fields [][]byte, level uint32) bool {
 	if !s.HasTombstone {
 		return false
 	}
-	_, ok := filter.Value(fields, s.Tombstone)
-	return ok
+	value, ok := filter.Value(fields, s.Tombstone)
+	return ok && (level < feature.FalseAndNull || filter.IsTrue(string(value)))
 }
 
-func (s *Settings) stateOf(fields [][]byte) state {
-	if s.IsTombstone(fields) {
+func (s *Settings) stateOf(fields [][]byte, level uint32) state {
+	if s.IsTombstone(fields, level) {
 		return tombstone
 	}
 	return latest

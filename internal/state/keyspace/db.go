@@ -20,6 +20,7 @@ type DB struct {
 	recent      nameSet // the streams that have entries in memory; nil in a view
 	grouped     nameSet // the streams that have consumer groups; nil in a view
 	outdated    nameSet // see State.HasOutdated; nil in a view
+	unordered   nameSet // see State.HasUnordered; nil in a view
 }
 
 // Index returns the number of the database.

@@ -155,7 +155,7 @@ func (d *DB) Flush() {
 	st.memory -= d.memory
 	st.sums.Add(d.sums, -1)
 	d.keys, d.last, d.memory, d.sums = keyTree{}, nil, 0, StreamSums{}
-	d.large, d.recent, d.grouped, d.outdated = nil, nil, nil, nil
+	d.large, d.recent, d.grouped, d.outdated, d.unordered = nil, nil, nil, nil, nil
 	st.topicKeys -= d.topics.all
 	st.topicRemovals += uint64(len(d.topics.indexes))
 	d.topics = topicKeys{}

@@ -157,6 +157,6 @@ func (s *StreamValue) ShiftTimes(ms, now int64) {
 		s.GroupForWrite([]byte(g.name)).Shift(ms)
 	}
 	s.ProducersForWrite().Shift(ms)
-	s.requestedAt = min(s.requestedAt, now)
+	s.requestedAt, s.freedAt = min(s.requestedAt, now), min(s.freedAt, now)
 	s.scheduleMaintenance()
 }

@@ -239,6 +239,7 @@ func (rs *restorer) endKey() error {
 		}
 		k.stream().RulesChanged()
 		k.stream().requestedAt = k.stream().initialMaintenance()
+		k.stream().freedAt = k.stream().requestedAt
 		k.stream().scheduleMaintenance()
 	}
 	rs.db.insert(k)

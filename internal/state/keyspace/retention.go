@@ -17,13 +17,16 @@ const Unlimited = -1
 type Retention struct {
 	MaxLen, MaxBytes int64
 	MaxAge           int64 // ms
-	// Acked limits trimming to entries that every group has acknowledged.
+	// Acked limits trimming to entries that every group has acknowledged, not only the work queues.
 	Acked bool
 	// The stream rejects new entries once it has this many entries or bytes.
 	Refuse, RefuseBytes int64
 
 	Keys keyed.Settings
 }
+
+// Trims reports whether a limit deletes entries. r may be nil.
+func (r *Retention) Trims() bool { return r != nil && max(r.MaxLen, r.MaxBytes, r.MaxAge) >= 0 }
 
 // keys returns the settings of the index. r may be nil.
 func (r *Retention) keys() keyed.Settings {
@@ -79,6 +82,7 @@ func (s *StreamValue) SetRetention(r *Retention) {
 	s.assertWritable()
 	s.retention = r
 	s.index = s.index.With(r.keys(), s.Stream)
+	s.findQueues()
 	s.db.state.changed = true
 }
 
@@ -124,6 +128,24 @@ func (s *StreamValue) RequestMaintenance(at int64) {
 		s.requestedAt = at
 		s.scheduleMaintenance()
 	}
+}
+
+// RequestRetention is like RequestMaintenance for a pass of retention that begins at the first entry.
+// A pass that is under way does not count, because the entries that it has kept may be free by now.
+func (s *StreamValue) RequestRetention(at int64) {
+	s.RequestMaintenance(at)
+	if s.freedAt == 0 || at < s.freedAt {
+		s.freedAt = at
+	}
+}
+
+// RetentionRequest returns the earliest time that RequestRetention got since BeginRetention, or 0.
+func (s *StreamValue) RetentionRequest() int64 { return s.freedAt }
+
+// BeginRetention is called when a pass of retention begins at the first entry.
+func (s *StreamValue) BeginRetention() {
+	s.assertWritable()
+	s.freedAt = 0
 }
 
 // ClearMaintenanceRequest clears the time set by RequestMaintenance. It is called while the stream is being maintained.

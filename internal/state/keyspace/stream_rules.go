@@ -83,8 +83,9 @@ func (s *StreamValue) FiltersBesides(field string) (group string, ok bool) {
 	return "", false
 }
 
-// RulesChanged must be called after a group has gained, changed or lost delivery rules or ORDERBY.
+// RulesChanged must be called after a group has gained, changed or lost delivery rules, ORDERBY or ACKWAIT.
 func (s *StreamValue) RulesChanged() {
+	s.findQueues()
 	s.outdated = slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return groups.NeedsUpgrade(g.group) })
 	s.rules = nil
 	if slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return g.group.Rules() != nil }) {
@@ -94,6 +95,7 @@ func (s *StreamValue) RulesChanged() {
 
 // RulesChangedIn is like RulesChanged if only one group has changed. It usually visits no other.
 func (s *StreamValue) RulesChangedIn(g *groups.Group) {
+	s.queueChanged(g)
 	switch {
 	case s.outdated || groups.NeedsUpgrade(g) || g.Rules() == nil && s.rules != nil:
 		s.RulesChanged()
@@ -105,15 +107,21 @@ func (s *StreamValue) RulesChangedIn(g *groups.Group) {
 // HasOutdated reports whether a stream has a group that needs an upgrade; see groups.NeedsUpgrade.
 func (st *State) HasOutdated() bool { return st.sums.outdated > 0 }
 
-// Outdated calls fn for at most limit such streams, in unspecified order.
+// Outdated calls fn for at most limit streams: first for those of HasOutdated, then for those of HasUnordered.
 func (st *State) Outdated(limit int, fn func(db int, name string)) {
-	for _, d := range st.dbs {
-		for name := range d.outdated {
+	visit := func(db int, names nameSet) {
+		for name := range names {
 			if limit == 0 {
 				return
 			}
 			limit--
-			fn(d.index, name)
+			fn(db, name)
 		}
+	}
+	for _, d := range st.dbs {
+		visit(d.index, d.outdated)
+	}
+	for _, d := range st.dbs {
+		visit(d.index, d.unordered)
 	}
 }

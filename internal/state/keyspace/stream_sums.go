@@ -26,8 +26,9 @@ type StreamSums struct {
 	PackSize int64 // size of the packed entries, including those deleted after packing
 	Indexing int64 // streams whose index for COMPACTBY is incomplete
 
-	outdated int64 // see State.HasOutdated
-	ruled    int64 // see State.HasRules
+	outdated  int64 // see State.HasOutdated
+	unordered int64 // see State.HasUnordered
+	ruled     int64 // see State.HasRules
 }
 
 // Add adds o to s, or subtracts it if sign is -1.
@@ -42,6 +43,7 @@ func (s *StreamSums) Add(o StreamSums, sign int64) {
 	s.Blocks += sign * o.Blocks
 	s.PackSize += sign * o.PackSize
 	s.outdated += sign * o.outdated
+	s.unordered += sign * o.unordered
 	s.ruled += sign * o.ruled
 	s.Indexing += sign * o.Indexing
 }
@@ -54,7 +56,7 @@ type streamSize struct {
 	sealed, recent, packSize int64
 	packs, blocks            int32
 	grouped, outdated, ruled bool
-	indexing                 bool
+	indexing, unordered      bool
 }
 
 func packedSize(p streams.Packed) streamSize {
@@ -65,7 +67,7 @@ func (s *StreamValue) measure() streamSize {
 	size := packedSize(s.Packed())
 	size.sealed, size.recent = s.SealedBytes(), s.RecentBytes()
 	size.grouped, size.outdated, size.ruled = len(s.groups) > 0, s.outdated, s.HasRules()
-	size.indexing = s.index != nil && s.index.Grows()
+	size.indexing, size.unordered = s.index != nil && s.index.Grows(), s.unordered
 	return size
 }
 
@@ -91,6 +93,9 @@ func (s streamSize) sums() StreamSums {
 	}
 	if s.outdated {
 		sums.outdated = 1
+	}
+	if s.unordered {
+		sums.unordered = 1
 	}
 	if s.indexing {
 		sums.Indexing = 1
@@ -126,6 +131,9 @@ func (d *DB) countStream(name string, was, is streamSize) {
 	}
 	if is.outdated != was.outdated {
 		d.outdated.set(name, is.outdated)
+	}
+	if is.unordered != was.unordered {
+		d.unordered.set(name, is.unordered)
 	}
 	if change.Cold > 0 {
 		d.state.coldSlots.add(asBytes(name))

@@ -31,7 +31,10 @@ type StreamValue struct {
 	trimmedBelow  streams.ID      // see TrimmedBelow
 	requestedAt   int64           // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64           // its time in the database's maintenance queue; 0 if it is not queued
+	freedAt       int64           // see RequestRetention; may differ between replicas
 	outdated      bool            // a group needs an upgrade
+	unordered     bool            // see State.HasUnordered
+	hasQueue      bool            // a group is a work queue
 	noneParked    bool            // no group had a parked job at the last ParkingGroups, and none has changed since
 	noted         bool            // the stream is in State.changes
 	removed       bool            // no longer part of the state
@@ -66,7 +69,8 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
 		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), names: s.names.Clone(),
-		index: s.index.Clone(), trimmedBelow: s.trimmedBelow, requestedAt: s.requestedAt,
+		index: s.index.Clone(), trimmedBelow: s.trimmedBelow, requestedAt: s.requestedAt, freedAt: s.freedAt,
+		unordered: s.unordered, hasQueue: s.hasQueue,
 	}
 }
 
@@ -176,6 +180,7 @@ func (s *StreamValue) CreateGroup(name []byte, group *groups.Group) {
 	i, _ := s.search(name)
 	g := &heldGroup{name: string(name), group: group, epoch: s.epoch}
 	s.groups, s.noneParked = slices.Insert(s.groups, i, g), false
+	s.hasQueue = s.hasQueue || group.Policy().Queue()
 	s.CloseJobs(group.LastID())
 	s.db.state.changed = true
 	s.db.state.noteGroup(s, g)
@@ -203,6 +208,8 @@ func (s *StreamValue) DropGroup(name []byte) bool {
 	}
 	if g.group.Rules() != nil || s.outdated {
 		s.RulesChanged()
+	} else if g.group.Policy().Queue() {
+		s.findQueues()
 	}
 	s.db.state.changed = true
 	return true

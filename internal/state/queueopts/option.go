@@ -18,7 +18,9 @@ type Option struct {
 	Needs    []string // it needs one of these options
 	Excludes []string
 	Sticky   bool // an XQ.SET that omits the option keeps it, unless a group stops being a queue
-	PerShard bool // a topic applies the limit to each shard, which PERSHARD must confirm
+	// Safeguard means that an XQ.SET that names other settings keeps the option, unless they rule it out.
+	Safeguard bool
+	PerShard  bool // a topic applies the limit to each shard, which PERSHARD must confirm
 }
 
 // Value is an argument of an option. An option without arguments has one Value, a Switch.

@@ -31,20 +31,20 @@ var All = slices.Concat(Stream, Group)
 var Stream = Table{
 	{Token: "MAXLEN", Values: []Value{{
 		Kind: Count, Max: NoLimit, Field: "MaxLen", API: "max_length",
-		Flag: "max-len", Usage: "keep at most this `number` of entries",
+		Flag: "max-len", Usage: "keep this `number` of entries, and all unfinished jobs",
 		Input: Input{"entries", "Max entries", "no limit", 1},
 	}}},
 	{Token: "MAXBYTES", Values: []Value{{
 		Kind: Bytes, Max: NoLimit, Field: "MaxBytes", API: "max_bytes",
-		Flag: "max-bytes", Usage: "keep entries of at most this `size`",
+		Flag: "max-bytes", Usage: "keep entries of this total `size`, and all unfinished jobs",
 		Input: Input{"size", "Max size (MB)", "no limit", megabyte},
 	}}},
 	{Token: "MAXAGE", Values: []Value{{
 		Kind: Millis, Max: NoLimit, Field: "MaxAge", API: "max_age_ms",
-		Flag: "max-age", Usage: "keep entries for this `duration`",
+		Flag: "max-age", Usage: "keep entries for this `duration`, and jobs until they finish",
 		Input: Input{"age", "Max age (days)", "no limit", day},
 	}}},
-	{Token: "ACKED", Values: []Value{{
+	{Token: "ACKED", Safeguard: true, Values: []Value{{
 		Kind: Switch, Field: "Acked", API: "acknowledged_only",
 		Flag: "acked", Usage: "delete only what all groups have acknowledged",
 		Input: Input{Name: "acked", Label: "Trim only entries that all groups have acknowledged"},
@@ -76,7 +76,7 @@ var Stream = Table{
 	}}, Needs: []string{"COMPACTBY"}},
 	{Token: "TOMBSTONE", Level: feature.KeyedStreams, Sticky: true, Marker: "Keys.HasTombstone", Values: []Value{{
 		Kind: Text, Field: "Keys.Tombstone", API: "tombstone",
-		Flag: "tombstone", Usage: "with --compact-by, an entry with this `field` deletes its key",
+		Flag: "tombstone", Usage: "with --compact-by, an entry in which this `field` is true deletes its key",
 		Input: Input{"tombstone", "Tombstone field", "none", 0},
 	}}, Needs: []string{"COMPACTBY"}},
 	PerShard,
@@ -106,7 +106,7 @@ var Group = Table{
 		Flag: "dead-letter", Usage: "`stream` for dead letters (default: {stream}.dead)",
 		Input: Input{Name: "dead", Label: "Dead-letter queue"},
 	}}},
-	{Token: "ORDERBY", Label: "Ordered by", Marker: "Ordered", Values: []Value{{
+	{Token: "ORDERBY", Label: "Ordered by", Safeguard: true, Marker: "Ordered", Values: []Value{{
 		Kind: Text, Field: "OrderBy", API: "order_by",
 		Flag: "order-by", Usage: "deliver jobs with the same value in this `field` one at a time",
 		Input: Input{"order", "Order by field", "none", 0},
@@ -172,7 +172,7 @@ var Group = Table{
 		Flag: "expire", Usage: "dead-letter jobs older than this `duration`",
 		Input: Input{"expire", "Expire after (s)", "never", Second},
 	}}, Needs: []string{"DEADLETTER"}},
-	{Token: "EXCLUSIVE", Level: feature.Rules, Label: "Exclusive", Values: []Value{{
+	{Token: "EXCLUSIVE", Level: feature.Rules, Label: "Exclusive", Safeguard: true, Values: []Value{{
 		Kind: Switch, Field: "Exclusive", API: "exclusive",
 		Flag: "exclusive", Usage: "deliver to a single active consumer",
 		Input: Input{Name: "exclusive", Label: "One active consumer"},

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -18,7 +19,7 @@ func WithoutOrphans(entries iter.Seq2[streams.ID, [][]byte], shards ...*keyspace
 	}
 	isOrphan := func(id streams.ID, fields [][]byte) bool {
 		return slices.ContainsFunc(shards, func(s *keyspace.StreamValue) bool {
-			return s.Index().Orphaned(id, fields) && !s.Index().IsTombstone(fields)
+			return s.Index().Orphaned(id, fields) && !s.Index().IsTombstone(fields, feature.Newest)
 		})
 	}
 	for id, fields := range entries {

@@ -112,6 +112,11 @@ var checks = []check{
 		return when(w.Parked > 0, "has "+display.Count(w.Parked, "parked job", "parked jobs"),
 			"They failed permanently. Retry or cancel them in the console or with millrace job, or set DEADLETTER to move them to a dead-letter queue.")
 	})},
+	{"retention-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs",
+			"The stream grows until they finish. Start or add workers, and retry parked jobs. REFUSE limits the backlog. "+
+				"To discard jobs, set EXPIRE, or delete the group if it is abandoned.")
+	})},
 	{"stream-full", warning, (*Report).checkFullStreams},
 	{"retention-blocked", warning, (*Report).checkBlockedRetention},
 	{"age-limits-stalled", warning, (*Report).checkStalledAgeLimits},
@@ -126,9 +131,8 @@ var checks = []check{
 	{"compaction-unordered", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		field := w.ReordersKey.Short()
 		return when(w.ReordersKey != "", "is a work queue on a compacted stream, but is not ordered by "+field,
-			"A retry can arrive after a later change or deletion of its key, and undo it. Use XQ.ALTER to set ORDERBY "+field+" on the group.")
+			"A retry can arrive after a later change or deletion of its key, and undo it. Use XQ.ALTER to set ORDERBY "+field+" instead of its order.")
 	})},
-	{"unique-trimmed", warning, (*Report).checkTrimmedUnique},
 	{"snapshots-replaced", tolerated, eachNode(func(r *Report, n *Node) Finding {
 		age := r.At.Sub(n.SnapshotsLost)
 		return when(!n.SnapshotsUnreplaced && !n.SnapshotsLost.IsZero() && age < time.Hour,

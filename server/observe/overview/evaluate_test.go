@@ -231,8 +231,8 @@ func TestFindings(t *testing.T) {
 		{"stream-full", "s rejects new entries, because it has reached REFUSE and nothing deletes its finished ones", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", FullBy: "REFUSE"}}
 		}, none},
-		{"unique-trimmed", "s can lose new requests, because it has UNIQUEBY, and MAXLEN without ACKED", func(r shop) {
-			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", TrimsUnique: "MAXLEN"}}
+		{"retention-held", "s / g holds its stream beyond MAXLEN, because retention keeps unfinished jobs", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", HeldLimit: "MAXLEN"}}
 		}, none},
 		{"unique-disabled", "s / g turns off UNIQUEBY", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", DisablesUnique: true}}

@@ -51,7 +51,7 @@ func (r *Report) checkBlockedRetention() {
 			continue
 		case "ACKED":
 			f.Says = "deletes no entries, because its retention has ACKED and it has no consumer group"
-			f.More = "Start a consumer, or use XQ.ALTER to UNSET ACKED, which lets retention delete unread entries."
+			f.More = "Start a consumer, or use XQ.ALTER to UNSET ACKED, which lets retention delete entries while there is no work queue."
 		default:
 			limit := map[string]string{"REFUSE": "MAXLEN", "REFUSEBYTES": "MAXBYTES"}[option]
 			f.Says = "rejects new entries before its retention deletes any, because " + option + " does not exceed " + limit
@@ -72,18 +72,6 @@ func (r *Report) checkFullStreams() {
 			More: "Use XQ.ALTER to raise " + w.FullBy + ". For a queue, set MAXLEN 0 ACKED instead, which deletes the entries that all groups have acknowledged. " +
 				"On a compacted stream, that would delete every key.",
 		})
-	}
-}
-
-func (r *Report) checkTrimmedUnique() {
-	for _, w := range r.GroupWarnings {
-		if w.TrimsUnique != "" {
-			r.add(Finding{
-				About: w.Stream.Short(), Database: w.Database, Stream: w.Stream,
-				Says: "can lose new requests, because it has UNIQUEBY, and " + w.TrimsUnique + " without ACKED",
-				More: "A waiting job can be trimmed just after it has absorbed a request. Use XQ.ALTER to add ACKED.",
-			})
-		}
 	}
 }
 

@@ -152,6 +152,7 @@ type Stream struct {
 	InAll     int            `json:"groups_in_all"`
 	Topic     *Topic         `json:"topic,omitempty"` // nil for a plain stream
 	Keys      *stats.Keys    `json:"index,omitempty"` // nil without UNIQUEBY and COMPACTBY
+	Level     uint32         `json:"level,omitempty"` // see stats.Stream
 }
 
 // OnDisk describes a stream's cold entries, which have been moved from memory to disk.

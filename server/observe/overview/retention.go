@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
@@ -14,8 +15,8 @@ import (
 type Measure struct {
 	CountBefore func(time.Time) (entries int, err error)
 	Bytes       func() (int64, error)
-	// Newest returns the field names of each of the newest n entries.
-	Newest func(n int) ([][]string, error)
+	// Newest returns the alternating names and values of each of the newest n entries.
+	Newest func(n int) ([][][]byte, error)
 }
 
 // Excess describes the entries that retention settings would delete now, such as "491 of 501 entries".
@@ -38,7 +39,7 @@ func (s *Stream) compacted(settings []display.Text, m Measure) string {
 		parts = append(parts, "all but the latest entry for each value of the field "+key[0].Short())
 	}
 	if field, set := queueopts.Get(settings, "TOMBSTONE"); set && (changes("TOMBSTONE") || changes("COMPACTBY")) {
-		parts = append(parts, "each key whose latest entry has the field "+field[0].Short()+", even with an empty or false value"+sampleOf(field[0], m))
+		parts = append(parts, "each key whose latest entry has a true value in the field "+field[0].Short()+s.sampleOf(field[0], m))
 	}
 	if parts != nil {
 		return strings.Join(parts, ", and ")
@@ -53,15 +54,15 @@ func (s *Stream) compacted(settings []display.Text, m Measure) string {
 // tombstoneSample is the number of entries that sampleOf examines.
 const tombstoneSample = 100
 
-// sampleOf says how many of the newest entries have a field, or returns "" if they cannot be read.
-func sampleOf(field display.Text, m Measure) string {
+// sampleOf says how many of the newest entries are tombstones, or returns "" if they cannot be read.
+func (s *Stream) sampleOf(field display.Text, m Measure) string {
 	entries, err := m.Newest(tombstoneSample)
 	if err != nil || len(entries) == 0 {
 		return ""
 	}
-	n := 0
-	for _, names := range entries {
-		if slices.Contains(names, string(field)) {
+	n, keys := 0, keyed.Settings{HasTombstone: true, Tombstone: string(field)}
+	for _, fields := range entries {
+		if keys.IsTombstone(fields, s.Level) {
 			n++
 		}
 	}
@@ -91,11 +92,7 @@ func compactAfter(settings []display.Text) time.Duration {
 }
 
 func (s *Stream) beyondLimits(settings []display.Text, m Measure) string {
-	deletable := int(s.Length)
-	_, acked := queueopts.Get(settings, "ACKED")
-	if acked {
-		deletable = s.maxAcknowledged()
-	}
+	deletable := s.maxDeletable(settings)
 	if deletable <= 0 {
 		return ""
 	}
@@ -108,20 +105,35 @@ func (s *Stream) beyondLimits(settings []display.Text, m Measure) string {
 		return ""
 	case !exact:
 		qualifier = "about "
-	case acked:
+	case s.Holds(settings):
 		qualifier = "up to "
 	}
 	return qualifier + display.Number(int64(min(n, deletable))) + " of " + display.Count(int(s.Length), "entry", "entries")
 }
 
-// maxAcknowledged returns an upper bound on the number of entries that ACKED does not protect.
-func (s *Stream) maxAcknowledged() int {
-	if s.InAll == 0 {
+// Holds reports whether retention with some settings keeps the unfinished entries of any group.
+func (s *Stream) Holds(settings []display.Text) bool {
+	_, acked := queueopts.Get(settings, "ACKED")
+	return acked || slices.ContainsFunc(s.Groups, func(g Group) bool { return s.isHolder(&g, settings) })
+}
+
+// isHolder follows commands.HoldersOf.
+func (s *Stream) isHolder(g *Group, settings []display.Text) bool {
+	_, acked := queueopts.Get(settings, "ACKED")
+	_, unique := queueopts.Get(settings, "UNIQUEBY")
+	return acked || (s.Level >= feature.HeldJobs && (unique || g.IsQueue()))
+}
+
+// maxDeletable returns an upper bound on the number of entries that no group holds.
+func (s *Stream) maxDeletable(settings []display.Text) int {
+	if _, acked := queueopts.Get(settings, "ACKED"); acked && s.InAll == 0 {
 		return 0 // without groups, no entry is acknowledged
 	}
 	n := int(s.Length)
 	for i := range s.Groups {
-		n = min(n, int(s.Length)-int(s.Groups[i].Lag))
+		if g := &s.Groups[i]; s.isHolder(g, settings) {
+			n = min(n, int(s.Length)-int(g.Lag))
+		}
 	}
 	return n
 }

@@ -140,6 +140,36 @@ func TestAgeLimitsThatCannotTakeEffectAreReported(t *testing.T) {
 	}
 }
 
+func TestGroupThatHoldsAStreamBeyondItsLimitIsReported(t *testing.T) {
+	const parkFirst = "ALL c\nXQ.NACK jobs g c FATAL IDS 1 1\nXACK jobs g 2 3 4\n"
+	for lines, want := range map[string]string{
+		"XQ.SET jobs MAXLEN 2":                                                 "MAXLEN",
+		"XQ.SET jobs MAXBYTES 9":                                               "MAXBYTES",
+		"XQ.SET jobs MAXAGE 1000\nXADD jobs * k e":                             "MAXAGE",
+		"XQ.SET jobs MAXLEN 2\nXQ.PAUSE jobs g":                                "MAXLEN",
+		"XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 2 UNIQUEBY k":                 "MAXLEN",
+		parkFirst + "XQ.SET jobs MAXLEN 2 COMPACTBY k":                         "MAXLEN",
+		parkFirst + "XQ.SET jobs MAXAGE 1000\nXADD jobs * k e":                 "",
+		parkFirst + "XQ.SET jobs MAXLEN 2":                                     "",
+		"XQ.SET jobs MAXLEN 4":                                                 "",
+		"XQ.SET jobs MAXLEN 2 ACKED":                                           "",
+		"XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 2":                            "",
+		"XQ.SET jobs MAXLEN 2\nALL c\nXACK jobs g 2 3 4":                       "",
+		"XQ.SET jobs MAXLEN 2\nXGROUP CREATE jobs h 0\nALL c\nXACK jobs g 1 2": "",
+	} {
+		m := queueWith(t, feature.Newest, "", "abcd")
+		m.expect(t, lines+"\n~")
+		views, options := streamstats.Views{m.machine.View()}, stats.StreamOptions{Now: m.now, Most: 1, FixedLimits: true, MayLag: aMinute}
+		got := ""
+		for _, w := range views.GroupWarnings(options) {
+			got += w.HeldLimit
+		}
+		if got != want {
+			t.Errorf("%q: %q is held, want %q", lines, got, want)
+		}
+	}
+}
+
 func TestGroupThatHindersAKeyedStreamIsReported(t *testing.T) {
 	const compacted = "XQ.ALTER jobs GROUP g EXCLUSIVE\nXQ.SET jobs COMPACTBY k COMPACTAFTER 0\n"
 	const lasting = "XQ.SET jobs COMPACTBY k COMPACTAFTER 9000000000000\n"
@@ -150,11 +180,10 @@ func TestGroupThatHindersAKeyedStreamIsReported(t *testing.T) {
 		compacted + "~\nXGROUP DESTROY jobs g":                             {},
 		lasting + "XQ.ALTER jobs GROUP g ORDERBY k\n~":                     {},
 		lasting + "XQ.SET jobs GROUP g":                                    {},
-		lasting + "~":                                                      {Stream: "jobs", Group: "g", ReordersKey: "k"},
-		lasting + "XQ.ALTER jobs GROUP g ORDERBY other":                    {Stream: "jobs", Group: "g", ReordersKey: "k"},
+		lasting + "~":                                                      {},
+		"XQ.ALTER jobs GROUP g ORDERBY other\n" + lasting:                  {Stream: "jobs", Group: "g", ReordersKey: "k"},
 		lasting + "XQ.SET jobs GROUP g\nXQ.ALTER jobs MAXBYTES 9000 ACKED": {Stream: "jobs", TrimsKeys: "MAXBYTES"},
-		"XQ.SET jobs UNIQUEBY k MAXLEN 9":                                  {Stream: "jobs", TrimsUnique: "MAXLEN"},
-		"XQ.SET jobs UNIQUEBY k MAXBYTES 9000 MAXAGE 9000000000000":        {Stream: "jobs", TrimsUnique: "MAXBYTES"},
+		"XQ.SET jobs UNIQUEBY k MAXLEN 9":                                  {},
 		"XQ.SET jobs UNIQUEBY k MAXLEN 9 ACKED":                            {},
 		"XQ.SET jobs UNIQUEBY k MAXAGE 9000000000000":                      {},
 		"XQ.SET jobs UNIQUEBY k\nXQ.ALTER jobs GROUP g FILTER k a":         {},

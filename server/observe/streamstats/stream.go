@@ -71,7 +71,7 @@ type streamReporter struct {
 func (r *streamReporter) stream(c chosenStream) stats.Stream {
 	s, _ := c.key.Stream()
 	f := stats.Stream{Database: c.db, Name: c.key.Name(), Length: s.Len(), Added: c.added, AddedEver: s.EntriesAdded(), Bytes: s.EntryBytes(), OnDisk: s.Packed().Entries, BytesOnDisk: s.Packed().Bytes, LastOnDisk: s.LastPacked().Ms,
-		First: s.FirstID().Ms, Groups: s.NumGroups(),
+		First: s.FirstID().Ms, Groups: s.NumGroups(), Level: c.view.Level(),
 		Scheduled: s.Scheduled().Len(), Settings: commands.RetentionArgs(s.Retention())}
 	if x := s.Index(); x != nil {
 		f.Keys = new(stats.Keys(x.Stats(s.Stream)))
@@ -108,7 +108,7 @@ func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name str
 	f.Queue = stats.Queue{
 		Settings: commands.PolicyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Parked: g.Parked(),
 		LagBlocked: min(int64(g.Blocked()), f.Lag), Blocked: isBlocked(s.Stream, g, f.Lag, r.Now),
-		TimesOut: r.Now < g.TimesOutUntil(), Blocker: blockerStats(g, g.OldestBlocker()),
+		TimesOut: r.Now < g.TimesOutUntil(), Blocker: blockerStats(g, g.OldestBlocker()), HoldsRetention: heldLimit(c.view, s, g) != "",
 	}
 	f.Late, f.Rules = isLate(&r.StreamOptions, s, name, g), ruleStats(s, g, r.Now)
 	g.EachConsumer(func(id groups.ConsumerID) bool {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -16,7 +15,7 @@ import (
 const maxGroupWarnings = 100
 
 // GroupWarnings returns the first groups that have parked entries, need a higher feature level, or hinder
-// UNIQUEBY or COMPACTBY, and the streams whose retention deletes everything or nothing.
+// retention, UNIQUEBY or COMPACTBY, and the streams whose retention deletes everything or nothing.
 func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) {
 	last := stats.GroupWarning{Database: keyspace.MaxDatabases} // later streams are not needed
 	compact := func() {
@@ -52,8 +51,10 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		}
 	}
 	s, maxBacklog := streamOf(k), z.view.State().MaxBacklog()
+	if commands.HoldersOf(s, z.view.Level()) == commands.NoGroups {
+		report("", stats.GroupWarning{ZeroLimits: strings.Join(commands.ZeroLimits(s.Retention()), " ")})
+	}
 	report("", stats.GroupWarning{
-		ZeroLimits:         strings.Join(commands.ZeroLimits(s.Retention()), " "),
 		RetentionBlockedBy: retentionBlockedBy(s),
 		FullBy:             fullBy(s),
 		StalledAgeLimits:   strings.Join(stalledAgeLimits(s), " "),
@@ -63,6 +64,7 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		report(name, stats.GroupWarning{
 			Parked:       g.Parked(),
 			Outdated:     z.view.IsOutdated(s, g),
+			HeldLimit:    heldLimit(z.view, s, g),
 			ReordersKey:  reorderedKey(s, g.Policy()),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
 		})
@@ -71,7 +73,6 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 	if x := s.Index(); x != nil && x.Unique {
 		group, filters := s.FiltersBesides(x.UniqueBy)
 		report(group, stats.GroupWarning{DisablesUnique: filters})
-		report("", stats.GroupWarning{TrimsUnique: limitOfUnread(s.Retention())})
 	} else if x != nil {
 		group, holds := x.Holder()
 		report(group, stats.GroupWarning{HoldsCompaction: holds && s.Group([]byte(group)) != nil})
@@ -84,16 +85,10 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 
 // reorderedKey returns GroupWarning.ReordersKey.
 func reorderedKey(s *keyspace.StreamValue, p *groups.Policy) display.Text {
-	x := s.Index()
-	if x == nil || !x.Compacts || !p.Queue() {
+	if !s.Retention().Reorders(p) {
 		return ""
 	}
-	byKey := p.Ordered && p.OrderBy == x.CompactBy
-	sequential := p.Exclusive && !p.Ordered
-	if byKey || sequential || broken.Is(broken.ReorderingUnreported) {
-		return ""
-	}
-	return display.Text(x.CompactBy)
+	return display.Text(s.Retention().Keys.CompactBy)
 }
 
 // firstLimit returns the name of a retention limit that is set, or "". r may be nil.
@@ -106,17 +101,6 @@ func firstLimit(r *keyspace.Retention) string {
 		return "MAXBYTES"
 	case r.MaxAge >= 0:
 		return "MAXAGE"
-	}
-	return ""
-}
-
-// limitOfUnread returns GroupWarning.TrimsUnique. MAXAGE is harmless: a job stops absorbing requests at half of it.
-func limitOfUnread(r *keyspace.Retention) string {
-	if broken.Is(broken.LostRequestsUnreported) {
-		return ""
-	}
-	if limit := firstLimit(r); limit != "" && limit != "MAXAGE" && !r.Acked {
-		return limit
 	}
 	return ""
 }

@@ -15,6 +15,7 @@ import (
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/syncx"
+	corestreams "github.com/millrace-io/millrace/streams"
 )
 
 const (
@@ -87,13 +88,17 @@ func mayHaveMore(entries []*millracev1.Entry) bool {
 }
 
 // trimmedPast reports whether all entries up to position have been removed, and possibly some after it; the stream does not record
-// which. Deleted entries do not count as long as an older entry remains.
+// which. As long as an older entry remains, only the gaps of a stream with retention count.
 func (s *streams) trimmedPast(ctx context.Context, stream, position string) bool {
 	info, err := s.streamInfo(ctx, stream)
 	if err != nil {
 		return false // the stream is gone, or the user may not run XINFO
 	}
-	return isHigher(info.LastGeneratedId, position) && (info.FirstId == "" || isHigher(info.FirstId, position))
+	if info.FirstId == "" || isHigher(info.FirstId, position) {
+		return isHigher(info.LastGeneratedId, position)
+	}
+	id := numbersOf(position)
+	return s.xq(ctx).GapAfter(stream, corestreams.ID{Ms: id[0], Seq: id[1]})
 }
 
 // topicTrims detects trims of single shards, which the first entry of a topic does not show.

@@ -17,21 +17,26 @@ func (r *request) confirmDeletions(database int, command []string) error {
 	words := display.Texts(command)
 	p := subjectOf(database, words[1], "")
 	if len(words) > 3 && words[2] == "GROUP" {
-		return r.confirmGroupPolicy(p.To(words[3]), policyOf(words[4:]))
+		return r.confirmGroupPolicy(p.To(words[3]), beforeUnset(words[4:]))
 	}
 	s, err := r.completeStream(p)
 	if err != nil {
 		return err
 	}
-	next := policyOf(words[2:])
-	if unset := slices.IndexFunc(next, func(option []display.Text) bool { return option[0] == "UNSET" }); unset >= 0 {
-		next = next[:unset]
-	}
-	excess := r.excess(s, slices.Concat(next...))
+	excess := r.excess(s, slices.Concat(beforeUnset(words[2:])...))
 	if excess == "" {
 		return nil
 	}
 	return r.confirm("Apply the new retention to "+p.Stream.String()+"? This deletes "+excess+".", "Apply and delete")
+}
+
+// beforeUnset returns the options that a command of replaceCommand sets.
+func beforeUnset(words []display.Text) policy {
+	all := policyOf(words)
+	if unset := slices.IndexFunc(all, func(option []display.Text) bool { return option[0] == "UNSET" }); unset >= 0 {
+		return all[:unset]
+	}
+	return all
 }
 
 func (r *request) confirmGroupPolicy(p subject, next policy) error {
@@ -60,6 +65,6 @@ func (r *request) excess(s *overview.Stream, settings []display.Text) string {
 			info, err := r.xq().Info(string(s.Name))
 			return info.Bytes, err
 		},
-		Newest: func(n int) ([][]string, error) { return r.xq().NewestFields(string(s.Name), n) },
+		Newest: func(n int) ([][][]byte, error) { return r.xq().NewestFields(string(s.Name), n) },
 	})
 }

@@ -39,9 +39,27 @@ func (r *request) policyForm(q queue) *policyForm {
 		if q.OnTopic() {
 			words = withPerShard(words)
 		}
-		f.Command, f.Wrong = r.preview(append([]display.Text{"XQ.SET", q.Stream, "GROUP", q.subject.Group}, words...))
+		f.Command, f.Wrong = r.preview(replaceCommand(q.policy, words, q.Stream, "GROUP", q.subject.Group))
 	}
 	return f
+}
+
+// replaceCommand returns the command that replaces all settings of a stream or a group. XQ.SET would keep
+// some that it omits.
+func replaceCommand(old policy, words []display.Text, target ...display.Text) []display.Text {
+	next, kept := policyOf(words), false
+	var unset []display.Text
+	for _, option := range old {
+		if token := option[0]; !next.has(token) {
+			o := queueopts.Describe(token)
+			kept = kept || ((o.Sticky || o.Safeguard) && (!o.Queue || next.has("ACKWAIT")))
+			unset = append(unset, token)
+		}
+	}
+	if !kept {
+		return slices.Concat([]display.Text{"XQ.SET"}, target, words)
+	}
+	return slices.Concat([]display.Text{"XQ.ALTER"}, target, words, []display.Text{"UNSET"}, slices.Compact(unset))
 }
 
 // preview formats a command as a user would type it. wrong is set if this user may not send the command.

@@ -5,10 +5,12 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyed"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// describeRetention summarizes a stream's retention and backpressure limits. scope follows each limit on entries or size.
-func describeRetention(p policy, scope string) string {
+// describeRetention summarizes a stream's retention and backpressure limits. The stream may not have those settings yet.
+func describeRetention(s *overview.Stream, settings []display.Text) string {
+	p, scope := policyOf(settings), perShard(s.Topic != nil)
 	var limits, text []string
 	if n := p.number("MAXLEN"); n > 0 {
 		limits = append(limits, display.Count(int(n), "entry", "entries")+scope)
@@ -24,6 +26,8 @@ func describeRetention(p policy, scope string) string {
 		text = append(text, "unacknowledged entries only")
 	case all != "" && p.has("ACKED"):
 		text = append(text, "max "+all+", plus unacknowledged entries")
+	case all != "" && s.Holds(settings):
+		text = append(text, "max "+all+", plus unfinished jobs")
 	case all != "":
 		text = append(text, "max "+all)
 	default:

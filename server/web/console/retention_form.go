@@ -35,13 +35,13 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 		f.Wrong = "Invalid settings: " + strings.TrimPrefix(err.Error(), "ERR ")
 		return f
 	}
-	f.Will = describeRetention(policyOf(words), perShard(f.OnTopic))
+	f.Will = describeRetention(s, words)
 	if !slices.Equal(words, s.Settings) {
 		f.Deletes, f.Loses = r.excess(s, words), overview.LostKeys(s.Settings, words)
 		if f.OnTopic {
 			words = withPerShard(words)
 		}
-		f.Command, f.Wrong = r.preview(retentionCommand(p.Stream, policyOf(s.Settings), words))
+		f.Command, f.Wrong = r.preview(replaceCommand(policyOf(s.Settings), words, p.Stream))
 	}
 	return f
 }
@@ -50,21 +50,6 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 func checkKeySettings(words []display.Text) error {
 	sticky := slices.DeleteFunc(policyOf(words), func(option []display.Text) bool { return !queueopts.Describe(option[0]).Sticky })
 	return commands.CheckNewSettings(commands.ArgsOf(slices.Concat([]display.Text{"XQ.SET", ""}, slices.Concat(sticky...))))
-}
-
-// retentionCommand returns the command that replaces all settings of a stream. XQ.SET would keep the
-// sticky ones that it omits.
-func retentionCommand(stream display.Text, old policy, words []display.Text) []display.Text {
-	var unset []display.Text
-	for _, option := range old {
-		if !policyOf(words).has(option[0]) {
-			unset = append(unset, option[0])
-		}
-	}
-	if !slices.ContainsFunc(unset, func(token display.Text) bool { return queueopts.Describe(token).Sticky }) {
-		return append([]display.Text{"XQ.SET", stream}, words...)
-	}
-	return slices.Concat([]display.Text{"XQ.ALTER", stream}, words, []display.Text{"UNSET"}, unset)
 }
 
 // Inputs returns the form's fields for the template.

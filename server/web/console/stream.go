@@ -85,7 +85,7 @@ func (s *streamPage) loadQueues(r *request, chosen display.Text) (err error) {
 
 // Keeps describes the stream's retention.
 func (s *streamPage) Keeps() string {
-	return describeRetention(policyOf(s.Settings), perShard(s.Topic != nil))
+	return describeRetention(s.Stream, s.Settings)
 }
 
 // Since formats the time at which the first entry was added.

@@ -1,0 +1,106 @@
+package commands
+
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// A command trims only as much as it can at a small, constant cost, and leaves the rest to maintenance.
+
+const (
+	// maxCheckedGroups is the most groups that an XADD or XACK visits to learn what they hold.
+	maxCheckedGroups = 32
+	// fullPassEvery is after how many new entries XADD itself does the work of maintenance, which
+	// thus keeps up with any rate.
+	fullPassEvery = 1024
+)
+
+// defersTrims reports whether a stream has too many groups for a command to check.
+func defersTrims(c *Call, s *keyspace.StreamValue) bool {
+	return c.Level >= feature.DeferredTrims && s.NumGroups() > maxCheckedGroups
+}
+
+// retainAdded enforces a stream's retention policy after an entry was added.
+func retainAdded(c *Call, name []byte, s *keyspace.StreamValue) {
+	r := s.Retention()
+	if r == nil {
+		return
+	}
+	pass := retentionPass{c: c, s: s, headOnly: s.EntriesAdded()%fullPassEvery != 0}
+	switch deferred := defersTrims(c, s) && HoldersOf(s, c.Level) != NoGroups; {
+	case deferred && pass.headOnly:
+		if r.Trims() {
+			retainSoon(c, s)
+		}
+		return
+	case !deferred && r.Acked && !trimsNow(s, &trimOptions{Trim: streams.Trim{Kind: streams.TrimMaxLen, Approx: true}, refs: onlyAcked}):
+		return
+	}
+	pass.run(name)
+	if !pass.rest.IsZero() {
+		s.RequestMaintenance(c.Now)
+	}
+}
+
+// retainLater schedules a retention pass, because some entries may have become acknowledged by all groups, or may exceed a limit.
+func retainLater(c *Call, s *keyspace.StreamValue) {
+	pruneNamesLater(c, s)
+	switch {
+	case s.Retention() == nil:
+	case defersTrims(c, s):
+		retainSoon(c, s)
+	default:
+		s.RequestRetention(c.Now)
+	}
+}
+
+// retainSoon schedules one pass for many commands. It does not keep producers waiting for it.
+func retainSoon(c *Call, s *keyspace.StreamValue) {
+	if checkCapacity(s) != nil {
+		s.RequestRetention(c.Now)
+	} else {
+		s.RequestRetention(nextRulesTick(c.Now))
+	}
+}
+
+// dropAcked removes entries that a group has just acknowledged, unless the retention policy or another group still needs them.
+func dropAcked(c *Call, name []byte, s *keyspace.StreamValue, ids []streams.ID) {
+	r := s.Retention()
+	if len(ids) == 0 || HoldersOf(s, c.Level) == NoGroups {
+		return
+	}
+	if !r.Acked || defersTrims(c, s) {
+		if exceedsLimits(s, s.FirstID(), c.Now) {
+			retainSoon(c, s)
+		}
+		return
+	}
+	slices.SortFunc(ids, streams.ID.Compare)
+	refs, before := newStreamRefs(s), s.Len()
+	for _, id := range ids {
+		over := exceedsLimits(s, id, c.Now)
+		if over && retainsInOrder(c, s) {
+			s.RequestMaintenance(c.Now)
+			return
+		}
+		if over && !refs.referenced(id) && !s.Lost(id, streams.PackIDs) {
+			s.Drop(id)
+			recordTrimmed(c, s, id)
+		}
+	}
+	if s.Len() < before {
+		noteTrimmed(c, name)
+	}
+}
+
+// exceedsLimits reports whether a stream with retention is too large, or an entry too old.
+func exceedsLimits(s *keyspace.StreamValue, id streams.ID, now int64) bool {
+	r := s.Retention()
+	tooLong := r.MaxLen >= 0 && s.Len() > uint64(r.MaxLen)
+	tooLarge := r.MaxBytes >= 0 && s.EntryBytes() > r.MaxBytes
+	tooOld := r.MaxAge >= 0 && id.Ms < uint64(max(0, now-r.MaxAge))
+	return tooLong || tooLarge || tooOld
+}
