@@ -148,6 +148,23 @@ func TestImportInPiecesKeepsEntriesThatExceedASizeLimit(t *testing.T) {
 	}
 }
 
+func TestImportConfiguresQueuesBeforeTheirStream(t *testing.T) {
+	n := newImportNode(t)
+	for stream, deadLetters := range map[string]string{"a": "", "b": " DEADLETTER 3 {b}.dead"} {
+		n.send(fmt.Sprintf("XADD %[1]s 1 k v; XADD %[1]s 2 k w; XGROUP CREATE %[1]s g 0; XQ.SET %[1]s GROUP g ACKWAIT 9000 FAIRBY k%[2]s;"+
+			"XQ.SET %[1]s MAXAGE 1000 COMPACTBY k", stream, deadLetters))
+	}
+	n.exits(0, "export --to @all.jsonl")
+	n.send("FLUSHALL")
+	n.exits(0, "import --from @all.jsonl")
+	for _, stream := range []string{"a", "b"} {
+		info := n.send("XQ.INFO " + stream)
+		if n.send("XLEN "+stream) != "2" || !strings.Contains(info, "[MAXAGE 1000 COMPACTBY k]") || !strings.Contains(info, "FAIRBY k") {
+			t.Errorf("stream %s: %s", stream, info)
+		}
+	}
+}
+
 func TestZeroLimitsAreImportedButCannotBeSet(t *testing.T) {
 	n := newImportNode(t)
 	n.send("XQ.SET v MAXAGE 0 FORCE; XQ.TOPIC t SHARDS 2; XQ.SET t MAXBYTES 0 PERSHARD FORCE; XADD s * f v")

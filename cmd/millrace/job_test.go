@@ -160,11 +160,19 @@ func TestJobIsFoundBeforeTheFirstWorker(t *testing.T) {
 	})
 }
 
+func TestLimitIsNotConfirmedForJobsThatItKeeps(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XGROUP CREATE new g 0 MKSTREAM; XADD new 1 k a; XADD new 2 k b; XADD new 3 k c", 64, "stream set new --max-len 1", "deletes 2 of 3 entries"},
+		{"XQ.SET new GROUP g ACKWAIT 60000", 0, "stream set new --max-len 1", "Changed"},
+		{"", 64, "stream set q --max-len 1", "deletes up to 3 of 4 entries"},
+	})
+}
+
 func TestSettingsThatDeleteKeysAreExplained(t *testing.T) {
 	const loses = "this lets MAXAGE delete latest entries too"
 	playJobRows(t, []jobRow{
-		{"XADD rows * id 1 gone false; XADD rows * id 2 gone false; XADD rows * id gone", 64, "stream set rows --compact-by id --tombstone gone",
-			"field id, and each key whose latest entry has the field gone, even with an empty or false value (such tombstones are 2 of the newest 3 entries)"},
+		{"XADD rows * id 1 gone false; XADD rows * id 2 gone true; XADD rows * id gone", 64, "stream set rows --compact-by id --tombstone gone",
+			"field id, and each key whose latest entry has a true value in the field gone (such tombstones are 1 of the newest 3 entries)"},
 		{"XQ.ALTER rows COMPACTBY id", 0, "stream set rows --max-age 24h", "warning: " + loses},
 		{"", 0, "stream info rows", "max-age"},
 		{"", 64, "stream set rows --max-len 1", "deletes 2 of 3 entries, and lets MAXLEN delete latest entries too"},

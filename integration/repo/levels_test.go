@@ -10,7 +10,7 @@ func TestFeatureLevelsAreDefinedOnce(t *testing.T) {
 	t.Chdir(root)
 	bare := regexp.MustCompile(`([lL]evel(\(\))? ([<>]=?|[=!]=) |BelowLevel\(|Allows\()[2-9]\b|\b([lL]evel[A-Z]\w*|\w+Level) += [2-9]\b`)
 	var code strings.Builder
-	for _, top := range []string{"cmd", "commands", "messaging", "replication", "resp", "server"} {
+	for _, top := range []string{"cmd", "commands", "internal/state/keyed", "messaging", "replication", "resp", "server"} {
 		for _, file := range filesBelow(t, top, ".go") {
 			if strings.HasSuffix(file, "_test.go") {
 				continue

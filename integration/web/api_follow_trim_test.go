@@ -9,6 +9,7 @@ import (
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A Follow call that resumes after an entry reports when the stream was trimmed past that entry, because entries may be missing.
@@ -23,7 +24,23 @@ func TestAPIFollowReportsATrim(t *testing.T) {
 	node.MustDo(t, c, "XADD", "gone", "1-0", "f", "v")
 	node.MustDo(t, c, "XADD", "gone", "2-0", "f", "v")
 	node.MustDo(t, c, "XTRIM", "gone", "MAXLEN", 0)
+	for _, stream := range []string{"held", "deleted"} {
+		for _, id := range []string{"1-0", "2-0", "3-0"} {
+			node.MustDo(t, c, "XADD", stream, id, "f", "v")
+		}
+		node.MustDo(t, c, "XGROUP", "CREATE", stream, "g", 0)
+		node.MustDo(t, c, "XQ.SET", stream, "GROUP", "g", "ACKWAIT", 600_000)
+		node.MustDo(t, c, "XREADGROUP", "GROUP", "g", "c", "STREAMS", stream, ">")
+		node.MustDo(t, c, "XACK", stream, "g", "2-0")
+	}
+	node.MustDo(t, c, "XQ.SET", "deleted", "MAXLEN", 10)
+	node.MustDo(t, c, "XDEL", "deleted", "2-0")
+	node.MustDo(t, c, "XQ.SET", "held", "MAXLEN", 1)
+	waittest.Until(t, "the finished job is trimmed", func() bool { return c.XLen(t.Context(), "held").Val() == 2 })
 	for _, row := range []struct{ stream, after, trimmed, next string }{
+		{"held", "1-0", "1-0", "3-0"},
+		{"held", "2-0", "", "3-0"},
+		{"deleted", "1-0", "", "3-0"},
 		{"s", "1-0", "1-0", "3-0"},
 		{"s", "3-0", "", "4-0"},
 		{"s", "4-0", "", ""},

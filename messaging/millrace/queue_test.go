@@ -39,6 +39,7 @@ func TestExclusiveDeadLettersAndPartialRedrive(t *testing.T) {
 	must.OK(t, worker.Stop(t.Context()))
 	do("XTRIM", "jobs", "MAXLEN", 0)
 	do("XQ.SET", "jobs", "MAXLEN", 1, "PERSHARD")
+	do("XQ.SET", "jobs", "GROUP", "g") // retention would keep the jobs of a work queue
 	moved, err := messaging.Redrive(t.Context(), b, "jobs", "g")
 	if moved != 1 || err == nil || !strings.Contains(err.Error(), "FULL") || messaging.Classify(err) == messaging.Hopeless {
 		t.Errorf("moved %d of 2 dead letters: %v", moved, err)

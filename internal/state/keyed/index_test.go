@@ -58,7 +58,7 @@ func (s *subject) add(key string, tombstone bool) streams.ID {
 	}
 	fields := [][]byte{[]byte("k"), []byte(key)}
 	if tombstone {
-		fields = append(fields, []byte("gone"), nil)
+		fields = append(fields, []byte("gone"), []byte("1"))
 	}
 	s.stream.Append(id, fields, streams.DefaultLimits)
 	s.index.Add(id, fields, feature.Newest)

@@ -21,7 +21,26 @@ type Extras struct {
 	// held are the XQ.SET commands with a dead-letter stream, of the keys written so far. They run
 	// after the last key: an earlier dead letter would block that stream's import, or be overwritten.
 	held []command
+	// heldStreams are the settings of the streams of those commands, which run after them.
+	heldStreams []streamSettings
 }
+
+// streamSettings is the XQ.SET of a stream. It must follow those of its groups: retention keeps only the
+// jobs of work queues, and a compacted stream accepts no new order.
+type streamSettings struct {
+	command
+	size extent // if it has a limit
+}
+
+func (s streamSettings) send(l *Loader) error {
+	set := s.call()
+	if limits := sizeLimitsIn(s.command); limits != nil {
+		set = l.retention(string(s.args[1]), limits, s.size)
+	}
+	return l.send(set, nil)
+}
+
+func isStreamSettings(c command) bool { return c.name == "XQ.SET" && c.word(2) != "GROUP" }
 
 // Add stores a command of export.ConvertLines.
 func (e *Extras) Add(database int, args [][]byte) error {
@@ -57,12 +76,18 @@ func (e *Extras) putWith(l *Loader, k *rdb.FileKey, m measured) error {
 	if err := l.wait(); err != nil { // after a rejected key, the extras would go to the existing one
 		return err
 	}
+	var last []streamSettings
+	heldBefore := len(e.held)
 	for _, c := range extras {
 		send := []call{c.call()}
-		switch limits := sizeLimitsIn(c); {
-		case limits != nil:
+		switch {
+		case sizeLimitsIn(c) != nil:
 			size, _ := fileExtent(m.stream)
-			send = []call{l.retention(string(k.Name), limits, l.narrow(size, string(k.Name)))}
+			last = append(last, streamSettings{c, l.narrow(size, string(k.Name))})
+			continue
+		case isStreamSettings(c):
+			last = append(last, streamSettings{command: c})
+			continue
 		case e.deadLetterStream(c) != nil:
 			e.held = append(e.held, c)
 			continue
@@ -74,6 +99,22 @@ func (e *Extras) putWith(l *Loader, k *rdb.FileKey, m measured) error {
 			if err := l.send(one, nil); err != nil {
 				return err
 			}
+		}
+	}
+	if len(e.held) > heldBefore {
+		e.heldStreams = append(e.heldStreams, last...)
+		return nil
+	}
+	return sendSettings(l, last)
+}
+
+func sendSettings(l *Loader, all []streamSettings) error {
+	for _, s := range all {
+		if err := l.use(s.database); err != nil {
+			return err
+		}
+		if err := s.send(l); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -95,7 +136,10 @@ func (e *Extras) putHeld(l *Loader) error {
 				len(e.held)-i, c.args[3], c.args[1], err)
 		}
 	}
-	return nil
+	if err := sendSettings(l, e.heldStreams); err != nil {
+		return err
+	}
+	return l.wait()
 }
 
 // deadLetterStream returns the dead-letter stream that an XQ.SET names, or nil.

@@ -212,7 +212,7 @@ func fitDump(name string, dump []byte, measure func(*keyspace.StreamValue) exten
 
 // sizeLimitsIn returns the options of an XQ.SET with MAXLEN, MAXBYTES or a zero limit, or nil.
 func sizeLimitsIn(c command) (options []string) {
-	if c.name != "XQ.SET" || c.word(2) == "GROUP" {
+	if !isStreamSettings(c) {
 		return nil
 	}
 	for _, arg := range c.args[2:] {

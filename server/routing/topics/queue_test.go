@@ -19,6 +19,7 @@ func TestTopicRedrivesBesideAFullShard(t *testing.T) {
 			XREADGROUP GROUP g c STREAMS t >
 			XQ.NACK t g c FAIL IDS 2 `+ids+` => 2 2
 			XDEL t `+ids+`
+			XQ.SET t GROUP g
 			XQ.SET t MAXLEN 1 PERSHARD
 			XADD t * k 3 is live`)
 		reply := c.Must(t, "XQ.REDRIVE dead t g - +").([]any)

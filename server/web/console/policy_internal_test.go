@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 func settings(words string) (all []display.Text) {
@@ -95,8 +97,26 @@ func TestRetentionInWords(t *testing.T) {
 		"MAXLEN 1000 MAXBYTES 2000000 MAXAGE 172800000": "max 1,000 entries, 2 MB, 2 days",
 		"MAXAGE 172800000 ACKED REFUSEBYTES 1000":       "max 2 days, plus unacknowledged entries; rejects writes above 1 KB",
 	} {
-		if got := describeRetention(policyOf(settings(set)), ""); got != want {
+		if got := describeRetention(new(overview.Stream), settings(set)); got != want {
 			t.Errorf("%s: %q, want %q", set, got, want)
+		}
+	}
+	queue := &overview.Stream{Level: feature.HeldJobs, Groups: []overview.Group{{Settings: settings("ACKWAIT 1000")}}}
+	if got, want := describeRetention(queue, settings("MAXLEN 5")), "max 5 entries, plus unfinished jobs"; got != want {
+		t.Errorf("a work queue: %q, want %q", got, want)
+	}
+}
+
+func TestFormsRemoveWhatXQSetWouldKeep(t *testing.T) {
+	for _, row := range []struct{ old, next, want string }{
+		{"MAXLEN 5 ACKED", "MAXLEN 9", "XQ.ALTER s MAXLEN 9 UNSET ACKED"},
+		{"MAXLEN 5 ACKED", "ACKED", "XQ.SET s ACKED"},
+		{"ACKWAIT 500 ORDERBY k FILTER a 1 FILTER b 2", "ACKWAIT 500", "XQ.ALTER s ACKWAIT 500 UNSET ORDERBY FILTER"},
+		{"ACKWAIT 500 EXCLUSIVE", "ACKWAIT 500", "XQ.ALTER s ACKWAIT 500 UNSET EXCLUSIVE"},
+		{"ACKWAIT 500 EXCLUSIVE", "", "XQ.SET s"},
+	} {
+		if got := replaceCommand(policyOf(settings(row.old)), settings(row.next), "s"); !slices.Equal(got, settings(row.want)) {
+			t.Errorf("from %s to %s: got %s, want %s", row.old, row.next, got, row.want)
 		}
 	}
 }
