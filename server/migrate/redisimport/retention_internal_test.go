@@ -3,6 +3,7 @@ package redisimport
 import (
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/testing/must"
@@ -34,7 +35,7 @@ func TestRaisedLimitKeepsTheDeletedKeysOfALargeStream(t *testing.T) {
 	fields := [][]byte{{'k'}, {'a'}}
 	for ms := range uint64(3) {
 		s.Append(streams.ID{Ms: ms + 1}, fields, streams.DefaultLimits)
-		s.Index().Add(streams.ID{Ms: ms + 1}, fields)
+		s.Index().Add(streams.ID{Ms: ms + 1}, fields, feature.Newest)
 	}
 	s.Delete(streams.ID{Ms: 3})
 	dump, notice := fitDump("v", s.AppendDumpWithoutEntries(nil), func(*keyspace.StreamValue) extent { return exactExtent(s) })

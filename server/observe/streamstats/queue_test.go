@@ -181,7 +181,7 @@ func TestGroupThatHindersAKeyedStreamIsReported(t *testing.T) {
 		lasting + "XQ.ALTER jobs GROUP g ORDERBY k\n~":                     {},
 		lasting + "XQ.SET jobs GROUP g":                                    {},
 		lasting + "~":                                                      {},
-		"XQ.ALTER jobs GROUP g ORDERBY other\n" + lasting + "~":                  {Stream: "jobs", Group: "g", ReordersKey: "k"},
+		"XQ.ALTER jobs GROUP g ORDERBY other\n" + lasting + "~":            {Stream: "jobs", Group: "g", ReordersKey: "k"},
 		lasting + "XQ.SET jobs GROUP g\nXQ.ALTER jobs MAXBYTES 9000 ACKED": {Stream: "jobs", TrimsKeys: "MAXBYTES"},
 		"XQ.SET jobs UNIQUEBY k MAXLEN 9":                                  {},
 		"XQ.SET jobs UNIQUEBY k MAXLEN 9 ACKED":                            {},

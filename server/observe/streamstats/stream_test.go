@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/streamstats"
 	"github.com/millrace-io/millrace/streams"
@@ -108,7 +109,7 @@ func TestStatsOfAStream(t *testing.T) {
 	a.do("XGROUP", "CREATECONSUMER", "jobs", "crew", "bob")
 	a.now += 88_000
 	want := stats.Stream{
-		Name: "jobs", Length: 3, AddedEver: 3, Bytes: 25, First: first, Last: first + 2000, Groups: 1, Late: true,
+		Name: "jobs", Length: 3, AddedEver: 3, Bytes: 25, First: first, Last: first + 2000, Level: feature.Newest, Groups: 1, Late: true,
 		Shown: []stats.Group{{
 			Name: "crew", Pending: 1, LastDelivered: first, EntriesRead: 1, Lag: 2, Behind: 88 * time.Second, Stuck: 89 * time.Second, Late: true,
 			Unfinished: 90 * time.Second, Done: stats.Done{Deliveries: 1}, Queue: stats.Queue{InFlight: 1},

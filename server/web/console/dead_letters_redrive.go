@@ -117,7 +117,7 @@ func redriveRanges(database int, page []any, wants func(deadLetter) bool) (parts
 	return parts
 }
 
-// send redrives the ranges in one pipeline. Before each range, it checks which of the original entries still exist.
+// send redrives the ranges in one pipeline. After each range, it checks which of the original IDs exist: the other jobs are new entries.
 func (r *redriver) send(parts []*redriveRange) error {
 	parts = slices.DeleteFunc(parts, func(part *redriveRange) bool {
 		full := slices.Contains(r.full, part.subject)
@@ -128,17 +128,17 @@ func (r *redriver) send(parts []*redriveRange) error {
 	})
 	var commands [][]any
 	for _, part := range parts {
+		commands = append(commands, []any{"XQ.REDRIVE", r.Stream, part.Stream, part.Group, part.first, part.last, "COUNT", deadLetterPage})
 		for _, id := range part.entries {
 			commands = append(commands, []any{"MILLRACE", "COUNT", part.Stream, id, id})
 		}
-		commands = append(commands, []any{"XQ.REDRIVE", r.Stream, part.Stream, part.Group, part.first, part.last, "COUNT", deadLetterPage})
 	}
 	replies, err := r.pipeline(len(commands), func(i int) []any { return commands[i] })
 	if err != nil {
 		return err
 	}
 	for _, part := range parts {
-		counts, redrive := replies[:len(part.entries)], replies[len(part.entries)]
+		redrive, counts := replies[0], replies[1:][:len(part.entries)]
 		replies = replies[len(counts)+1:]
 		moved, err := r.complete(part, redrive)
 		left := max(len(part.entries)-moved, 0)
