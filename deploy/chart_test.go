@@ -21,7 +21,7 @@ import (
 type rendered map[string]runtime.Object
 
 // renderFiles renders the chart as "helm install" does, and returns the text of each template.
-func renderFiles(t *testing.T, values string) map[string]string {
+func renderFiles(t *testing.T, values string) (map[string]string, error) {
 	t.Helper()
 	chart, err := loader.Load("helm/millrace")
 	if err != nil {
@@ -36,18 +36,18 @@ func renderFiles(t *testing.T, values string) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := engine.Render(chart, all)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
+	return engine.Render(chart, all)
 }
 
 // render returns the chart's objects. A field that is unknown to the Kubernetes API types is an error.
 func render(t *testing.T, values string) rendered {
 	t.Helper()
+	files, err := renderFiles(t, values)
+	if err != nil {
+		t.Fatal(err)
+	}
 	objects := rendered{}
-	for name, text := range renderFiles(t, values) {
+	for name, text := range files {
 		if !strings.HasSuffix(name, ".yaml") {
 			continue
 		}
@@ -200,43 +200,43 @@ func TestChartIsSafeWithoutClusterAccess(t *testing.T) {
 	}
 }
 
-// YAML reads an unquoted secret as a number or a boolean. Running clusters depend on what the Secret
-// then holds, so the chart keeps that, and warns.
-func TestChartWarnsOfUnquotedSecrets(t *testing.T) {
+// YAML reads an unquoted secret as a number or a boolean, which changes its text.
+func TestChartRejectsUnquotedSecrets(t *testing.T) {
 	const restore = "storage: {generation: 2}, restore: {enabled: true, from: '-'}"
-	for _, c := range []struct{ values, key, holds, warnsOf string }{
-		{"password: 20270103", "password", "2.0270103e+07", "password"},
-		{"password: 0123", "password", "83", "password"},
-		{"password: yes", "password", "true", "password"},
-		{"password: 20270103, " + restore, "password", "2.0270103e+07", "password"},
-		{"clusterSecret: 20270103", "cluster-secret", "2.0270103e+07", "clusterSecret"},
-		{"clusterSecretAlternate: 12.50", "cluster-secret-alternate", "12.5", "clusterSecretAlternate"},
-		{"sentinel: {enabled: true, password: 20270103}", "sentinel-password", "2.0270103e+07", "sentinel.password"},
-		{"password: '20270103'", "password", "20270103", ""},
-		{"password: '2.0270103e+07'", "password", "2.0270103e+07", ""},
-		{"password: a, clusterSecret: null, sentinel: {password: 1}", "password", "a", ""},
+	for _, c := range []struct{ values, name, key string }{
+		{"password: 20270103", "password", "password"},
+		{"password: 0", "password", "password"},
+		{"password: no", "password", "password"},
+		{"password: 20270103, " + restore, "password", "password"},
+		{"clusterSecret: 20270103", "clusterSecret", "cluster-secret"},
+		{"clusterSecretAlternate: 12.50", "clusterSecretAlternate", "cluster-secret-alternate"},
+		{"sentinel: {enabled: true, password: 20270103}", "sentinel.password", "sentinel-password"},
 	} {
-		t.Run(c.values, func(t *testing.T) {
-			values := "{" + c.values + "}"
-			if got := get[*core.Secret](t, render(t, values), "Secret orders-millrace").Data[c.key]; string(got) != c.holds {
-				t.Errorf("the Secret holds %q, want %q", got, c.holds)
+		_, err := renderFiles(t, "{"+c.values+"}")
+		if err == nil {
+			t.Errorf("%s is accepted", c.values)
+			continue
+		}
+		for _, want := range []string{c.name + " must be a string", "new cluster", "running cluster", "{.data." + c.key + "}"} {
+			if !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: the error lacks %q: %v", c.values, want, err)
 			}
-			notes := renderFiles(t, values)["millrace/templates/NOTES.txt"]
-			if c.warnsOf == "" {
-				if strings.Contains(notes, "WARNING") {
-					t.Errorf("the notes have a warning:\n%s", notes)
-				}
-				return
-			}
-			for _, want := range []string{"WARNING: " + c.warnsOf + " ", "{.data." + c.key + "}"} {
-				if !strings.Contains(notes, want) {
-					t.Errorf("the notes lack %q:\n%s", want, notes)
-				}
-			}
-			if strings.Contains(notes, c.holds) {
-				t.Errorf("the notes reveal the secret:\n%s", notes)
-			}
-		})
+		}
+		if strings.Contains(err.Error(), "0270103") {
+			t.Errorf("the error reveals the secret: %v", err)
+		}
+	}
+}
+
+func TestChartKeepsQuotedSecrets(t *testing.T) {
+	for values, want := range map[string]string{
+		"{password: '20270103'}":                                      "20270103",
+		"{password: '2.0270103e+07'}":                                 "2.0270103e+07",
+		"{password: a, clusterSecret: null, sentinel: {password: 1}}": "a",
+	} {
+		if got := get[*core.Secret](t, render(t, values), "Secret orders-millrace").Data["password"]; string(got) != want {
+			t.Errorf("%s: the Secret holds %q, want %q", values, got, want)
+		}
 	}
 }
 

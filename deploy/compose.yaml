@@ -1,12 +1,13 @@
 # A local three-node cluster with Prometheus and Grafana:
 #
+#   export MILLRACE_REQUIREPASS=a-long-random-text
 #   docker compose -f deploy/compose.yaml up
 #
-# Clients connect to 127.0.0.1:6379, 6380 or 6381. The password and the cluster secret default to change-me; set MILLRACE_REQUIREPASS
-# and MILLRACE_CLUSTER_SECRET to change them. The console and the API are at http://127.0.0.1:8379, Grafana at http://127.0.0.1:3000.
+# Clients connect to 127.0.0.1:6379, 6380 or 6381 with that password. It is also the cluster secret, unless MILLRACE_CLUSTER_SECRET is
+# set. The console and the API are at http://127.0.0.1:8379, Grafana at http://127.0.0.1:3000.
 #
-# Containers on the same network can use n1:26379, n2:26379 and n3:26379 as Sentinels for mymaster. MILLRACE_SENTINEL_PASSWORD sets
-# their password, which also defaults to change-me. The port is not published, because the host cannot resolve the nodes' names.
+# Containers on the same network can use n1:26379, n2:26379 and n3:26379 as Sentinels for mymaster, with the same password or with
+# MILLRACE_SENTINEL_PASSWORD. The port is not published, because the host cannot resolve the nodes' names.
 x-node: &node
   image: millrace
   pull_policy: never # n1 builds it for all nodes, because parallel builds of one tag collide
@@ -14,13 +15,13 @@ x-node: &node
   stop_grace_period: 1m
 
 x-settings: &settings
-  MILLRACE_REQUIREPASS: ${MILLRACE_REQUIREPASS:-change-me}
-  MILLRACE_CLUSTER_SECRET: ${MILLRACE_CLUSTER_SECRET:-change-me}
+  MILLRACE_REQUIREPASS: ${MILLRACE_REQUIREPASS:?set it to the password for clients}
+  MILLRACE_CLUSTER_SECRET: ${MILLRACE_CLUSTER_SECRET:-${MILLRACE_REQUIREPASS}}
   MILLRACE_CLUSTER_ADDR: ":7379"
   MILLRACE_JOIN: n1:7379,n2:7379,n3:7379
   MILLRACE_PARTITIONS: "3"
   MILLRACE_SENTINEL_ADDR: ":26379"
-  MILLRACE_SENTINEL_PASSWORD: ${MILLRACE_SENTINEL_PASSWORD:-change-me}
+  MILLRACE_SENTINEL_PASSWORD: ${MILLRACE_SENTINEL_PASSWORD:-${MILLRACE_REQUIREPASS}}
 
 services:
   n1:
@@ -74,7 +75,7 @@ configs:
       rule_files: [alerts.yml]
       scrape_configs:
         - job_name: millrace
-          basic_auth: {username: default, password: "${MILLRACE_REQUIREPASS:-change-me}"}
+          basic_auth: {username: default, password: "${MILLRACE_REQUIREPASS}"}
           static_configs:
             - targets: ["n1:8379", "n2:8379", "n3:8379"]
   datasources:

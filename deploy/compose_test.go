@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/compose-spec/compose-go/v2/cli"
@@ -21,18 +22,38 @@ func read(t *testing.T, path string) string {
 	return string(text)
 }
 
-// composeProject returns compose.yaml with the defaults of its variables.
-func composeProject(t *testing.T) *types.Project {
+// loadCompose returns compose.yaml with the given variables, such as "A=b".
+func loadCompose(t *testing.T, variables ...string) (*types.Project, error) {
 	t.Helper()
-	options, err := cli.NewProjectOptions([]string{"compose.yaml"}, cli.WithName("millrace"))
+	options, err := cli.NewProjectOptions([]string{"compose.yaml"}, cli.WithName("millrace"), cli.WithEnv(variables))
 	if err != nil {
 		t.Fatal(err)
 	}
-	project, err := options.LoadProject(t.Context())
+	return options.LoadProject(t.Context())
+}
+
+// composeProject returns compose.yaml with a password, and the defaults of its other variables.
+func composeProject(t *testing.T) *types.Project {
+	t.Helper()
+	project, err := loadCompose(t, "MILLRACE_REQUIREPASS=secret")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return project
+}
+
+func TestComposeHasNoDefaultPassword(t *testing.T) {
+	for _, variables := range [][]string{nil, {"MILLRACE_REQUIREPASS="}} {
+		if _, err := loadCompose(t, variables...); err == nil || !strings.Contains(err.Error(), "MILLRACE_REQUIREPASS") {
+			t.Errorf("with %q: %v, want an error that names the variable", variables, err)
+		}
+	}
+	settings := composeProject(t).Services["n1"].Environment
+	for _, name := range []string{"MILLRACE_REQUIREPASS", "MILLRACE_CLUSTER_SECRET", "MILLRACE_SENTINEL_PASSWORD"} {
+		if got := *settings[name]; got != "secret" {
+			t.Errorf("%s is %q, want the password", name, got)
+		}
+	}
 }
 
 // "docker compose" can read compose.yaml, and each file that it names exists.

@@ -53,9 +53,10 @@ jobs:
         run: |
           docker rm millrace
           docker rmi millrace
+          export MILLRACE_REQUIREPASS=secret
           docker compose -f deploy/compose.yaml up --wait --wait-timeout 180 n1 n2 n3
           timeout 120 sh -c 'until docker compose -f deploy/compose.yaml exec -T n2 /millrace health; do sleep 1; done'
-          redis-cli -e -p 6380 -a change-me XADD jobs '*' task mail
+          redis-cli -e -p 6380 -a secret XADD jobs '*' task mail
       - if: failure()
         run: docker ps --all --quiet | xargs -r -n 1 docker logs
 

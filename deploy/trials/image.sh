@@ -185,7 +185,7 @@ await n1 healthcheck n1 # a node that waits for the others is alive
 for name in n2 n3; do compose_node $name; done
 for name in n1 n2 n3; do ready $name; done
 connect n3
-export REDISCLI_AUTH=change-me
+export REDISCLI_AUTH=secret
 await n1 tolerates_any_failure
 await n2 names_a_master
 redis-cli -h 127.0.0.11 XADD jobs 1-0 task mail

@@ -10,7 +10,7 @@ image:
 imagePullSecrets: []
 
 # The client password and the nodes' shared secret. If empty, they are generated on install and preserved across upgrades.
-# Quote them, or use --set-string: Helm rewrites what looks like a number.
+# Quote them, or use --set-string: the chart rejects what Helm reads as a number or a boolean.
 password: ""
 clusterSecret: ""
 clusterSecretAlternate: "" # only while you rotate clusterSecret; the key cluster-secret-alternate of an existingSecret

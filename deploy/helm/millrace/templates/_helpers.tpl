@@ -72,21 +72,19 @@ data{{ if gt (int .Values.storage.generation) 1 }}{{ int .Values.storage.generat
 {{- end }}
 
 {{- /*
-Warns of a secret that is not a string. Its rendering must stay as it is, because running clusters use the result.
+Fails for a secret that is not a string, because Helm has already changed its text.
 The arguments are the root context, the value's name, its key in the Secret, and the value.
 */ -}}
-{{- define "millrace.warnIfUnquoted" -}}
+{{- define "millrace.requireString" -}}
 {{- $root := index . 0 }}
 {{- $name := index . 1 }}
 {{- $key := index . 2 }}
 {{- $value := index . 3 }}
 {{- if not (or (kindIs "string" $value) (kindIs "invalid" $value)) }}
-
-WARNING: {{ $name }} was read as a number or a boolean, so the Secret may hold other text than you wrote: 10000000 becomes 1e+07.
-Do not just add quotes, which would change the secret that is in use. Print what the Secret holds:
-
-  kubectl -n {{ $root.Release.Namespace }} get secret {{ include "millrace.secret" $root }} -o jsonpath='{.data.{{ $key }}}' | base64 -d
-
-Set {{ $name }} to that text, in quotes or with --set-string. Then rotate it; see docs/run/kubernetes.md.
+{{- fail (join "\n" (list
+  (printf "%s must be a string: Helm rewrites numbers and booleans, so that 10000000 becomes 1e+07." $name)
+  "For a new cluster, put the value in quotes, or use --set-string."
+  "For a running cluster, quote the text that its Secret holds instead, or the secret in use would change. To print it:"
+  (printf "  kubectl -n %s get secret %s -o jsonpath='{.data.%s}' | base64 -d" $root.Release.Namespace (include "millrace.secret" $root) $key))) }}
 {{- end }}
 {{- end }}
