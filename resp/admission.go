@@ -29,7 +29,7 @@ func (srv *Server) admit(s *Session, peer net.Addr) (refusal string) {
 	srv.received.Add(1)
 	l := srv.limits.Load()
 	switch {
-	case l.ProtectedMode && srv.node.Users().Initial() != nil && !isLoopback(peer):
+	case l.ProtectedMode && srv.node.Users().Initial() != nil && (!isLoopback(peer) || isForwarded(peer)):
 		refusal = protectedMode
 	case !srv.clients.add(s, l.MaxClients):
 		refusal = tooManyClients

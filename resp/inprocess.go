@@ -14,8 +14,9 @@ import (
 // HTTP server for a browser. The connection is an ordinary client, except that maxclients and timeout do not apply.
 //
 // from and to are the addresses of the browser's connection. CLIENT LIST shows them, and protected mode checks them. from may
-// implement three optional methods: CertifiedName returns the common name of the browser's certificate, ClientName returns the name
-// shown in CLIENT LIST, and TokenUser returns the user as which the connection is authenticated without a password.
+// implement four optional methods: CertifiedName returns the common name of the browser's certificate, ClientName returns the name
+// shown in CLIENT LIST, TokenUser returns the user as which the connection is authenticated without a password, and Forwarded
+// reports whether from is the address of a proxy, whose clients protected mode rejects.
 //
 // Dial blocks until Run is called, and returns ErrClosed once the server stops.
 func (srv *Server) Dial(ctx context.Context, from, to net.Addr) (net.Conn, error) {
@@ -128,4 +129,11 @@ func socketPair() (served *net.UnixConn, client net.Conn, err error) {
 		return nil, nil, errors.Join(err, client.Close())
 	}
 	return nc.(*net.UnixConn), client, nil
+}
+
+// isForwarded reports whether a peer is a proxy that acts for another client.
+func isForwarded(peer net.Addr) bool {
+	from, _ := peer.(inProcessAddr)
+	proxy, ok := from.Addr.(interface{ Forwarded() bool })
+	return ok && proxy.Forwarded()
 }

@@ -34,7 +34,9 @@ func grpcClient(ctx context.Context) loopback.Client {
 	if p, ok := peer.FromContext(ctx); ok {
 		v.From, v.To = p.Addr, p.LocalAddr
 	}
-	if login := metadata.ValueFromIncomingContext(ctx, "authorization"); len(login) > 0 {
+	header, _ := metadata.FromIncomingContext(ctx)
+	v.Forwarded = loopback.IsForwarded(header)
+	if login := header["authorization"]; len(login) > 0 {
 		v.Login = loopback.BasicLogin(&http.Request{Header: http.Header{"Authorization": login}})
 	}
 	return v

@@ -74,6 +74,16 @@ func (b *body) reserveForJSON() error {
 	return nil
 }
 
+// reserveArguments reserves the memory for the arguments in a large body. count counts them.
+func (b *body) reserveArguments(count func() int) error {
+	if len(b.text) <= smallBody {
+		return nil
+	}
+	held, err := reserveArguments(b.node, count())
+	b.held += held
+	return err
+}
+
 func (b *body) free() {
 	b.node.Free(b.held)
 	b.text, b.held = nil, 0

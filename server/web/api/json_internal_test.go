@@ -78,6 +78,8 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, kind := range requests {
 			m := kind.New()
+			jsonArguments([]byte(text), m.Descriptor())
+			protoArguments([]byte(text), m.Descriptor())
 			if readMessage(json.RawMessage(text), m) != nil {
 				continue
 			}
@@ -119,5 +121,30 @@ func TestSpellingsOfATime(t *testing.T) {
 func TestHalfOfACharacterIsRejected(t *testing.T) {
 	if fields, err := readFields([]byte(`{"a": "\ud800"}`)); err == nil {
 		t.Errorf("stored %v", fields)
+	}
+}
+
+func TestArgumentsAreCountedWithoutDecoding(t *testing.T) {
+	for _, row := range []struct {
+		text string
+		into proto.Message
+		want int
+	}{
+		{`{"fields": {"a": 1, "b,": "\\\":", "c": [1, {"d": 2}]}}`, &millracev1.AppendRequest{}, 6},
+		{`{"stream": "s", "\u0066ields": [["a", 1], ["b", [1, 2, 3]]]}`, &millracev1.AppendRequest{}, 5},
+		{`{"entries": [{"fields": {"a": 1}}, {}]}`, &millracev1.AppendBatchRequest{}, 10},
+		{`{"channels": ["a", "b"], "patterns": ["c"]}`, &millracev1.SubscribeRequest{}, 3},
+	} {
+		m := row.into.ProtoReflect()
+		if got := jsonArguments([]byte(row.text), m.Descriptor()); got != row.want {
+			t.Errorf("%s has %d arguments, want %d", row.text, got, row.want)
+		}
+		if err := readMessage([]byte(row.text), m); err != nil {
+			t.Fatal(err)
+		}
+		encoded, _ := proto.Marshal(row.into)
+		if got := protoArguments(encoded, m.Descriptor()); got != row.want {
+			t.Errorf("%s has %d arguments in gRPC, want %d", row.text, got, row.want)
+		}
 	}
 }

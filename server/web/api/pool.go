@@ -40,6 +40,7 @@ type callerKey struct {
 	loopback.Login
 	hasLogin  bool // whether Login is set
 	host      string
+	forwarded bool
 	certified string // name in the client's certificate
 	lane      lane
 }
@@ -66,7 +67,7 @@ func laneOf(cmd redis.Cmder) lane {
 }
 
 func keyOf(v loopback.Client, in lane) callerKey {
-	k := callerKey{hasLogin: v.Login != nil, certified: v.CertifiedName(), lane: in}
+	k := callerKey{hasLogin: v.Login != nil, forwarded: v.Forwarded, certified: v.CertifiedName(), lane: in}
 	if k.hasLogin {
 		k.Login = *v.Login
 	}

@@ -82,7 +82,7 @@ func (a *API) receiveLarge(from source, size int, into proto.Message) error {
 		if err != nil {
 			return statusOf(err)
 		}
-		return decode(body.parts, into)
+		return body.decode(into)
 	case <-time.After(bodyTimeout):
 		go func() {
 			<-read
@@ -121,6 +121,18 @@ func (b *largeBody) read(from source, size int) error {
 		return nil
 	}
 	return errNoMemory
+}
+
+// decode decodes the request, if the memory for its arguments is available.
+func (b *largeBody) decode(into proto.Message) error {
+	whole := b.parts.MaterializeToBuffer(mem.DefaultBufferPool())
+	defer whole.Free()
+	held, err := reserveArguments(b.node, protoArguments(whole.ReadOnlyData(), into.ProtoReflect().Descriptor()))
+	if err != nil {
+		return statusOf(err)
+	}
+	b.held += held
+	return decode(mem.BufferSlice{whole}, into)
 }
 
 func (b *largeBody) free() {

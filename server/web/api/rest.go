@@ -154,8 +154,15 @@ func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) err
 		if err != nil {
 			return err
 		}
-		if err := c.decodeBody(body.text, into); err != nil {
-			return invalid("invalid request body: " + err.Error())
+		text, err := c.jsonOf(body.text, into.Descriptor())
+		if err != nil {
+			return invalidBody(err)
+		}
+		if err := body.reserveArguments(func() int { return c.arguments(text, into.Descriptor()) }); err != nil {
+			return err
+		}
+		if err := c.decodeBody(text, into); err != nil {
+			return invalidBody(err)
 		}
 	}
 	query, err := url.ParseQuery(r.URL.RawQuery) // URL.Query would drop malformed parameters
@@ -183,18 +190,32 @@ func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) err
 	return nil
 }
 
-// decodeBody sets the fields of a request that the route takes from the body.
-func (c *plainCall) decodeBody(body []byte, into protoreflect.Message) error {
+func invalidBody(err error) error { return invalid("invalid request body: " + err.Error()) }
+
+// jsonOf returns the JSON value that the route takes from a body, or nil if there is none.
+func (c *plainCall) jsonOf(body []byte, request protoreflect.MessageDescriptor) ([]byte, error) {
 	isNamed := func(parameter string) bool { return bytes.Contains(body, []byte(parameter)) }
-	if strings.HasPrefix(c.Pattern, "GET ") && !slices.ContainsFunc(namesOf(into.Descriptor()), isNamed) {
-		return nil // the body cannot be meant for this read
+	if strings.HasPrefix(c.Pattern, "GET ") && !slices.ContainsFunc(namesOf(request), isNamed) {
+		return nil, nil // the body cannot be meant for this read
 	}
 	text, err := onlyValue(body)
+	if err == nil && c.Body == "" && !slices.Contains([]string{"", "{}", "null", `""`}, string(text)) { // some clients always send a body
+		return nil, errors.New(c.Pattern + " takes no body: pass its parameters in the URL")
+	}
+	return text, err
+}
+
+// arguments counts the arguments that decodeBody would decode.
+func (c *plainCall) arguments(text []byte, request protoreflect.MessageDescriptor) int {
+	if f := request.Fields().ByName(protoreflect.Name(c.Body)); f != nil {
+		return jsonValueArguments(text, f)
+	}
+	return jsonArguments(text, request)
+}
+
+// decodeBody sets the fields of a request that the route takes from the result of jsonOf.
+func (c *plainCall) decodeBody(text []byte, into protoreflect.Message) error {
 	switch {
-	case err != nil:
-		return err
-	case c.Body == "" && !slices.Contains([]string{"", "{}", "null", `""`}, string(text)): // some clients always send a body
-		return errors.New(c.Pattern + " takes no body: pass its parameters in the URL")
 	case c.Body == "", c.Body == "*" && text == nil:
 		return nil
 	case c.Body == "*":

@@ -38,7 +38,7 @@ func (a *API) warningsOfCall(ctx context.Context) []string {
 // login must be on this machine.
 func warningsFor(ctx context.Context, node loopback.Node, v loopback.Client) []string {
 	from, _, _ := net.SplitHostPort(v.From.String())
-	if v.Login == nil && !net.ParseIP(from).IsLoopback() {
+	if v.Login == nil && (v.Forwarded || !net.ParseIP(from).IsLoopback()) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)

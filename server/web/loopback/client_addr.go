@@ -16,6 +16,9 @@ func (c clientAddr) ClientName() string { return c.name }
 // CertifiedName returns the name in the client's certificate, or "" if the client presented none.
 func (c clientAddr) CertifiedName() string { return c.client.CertifiedName() }
 
+// Forwarded reports whether the address is that of a proxy.
+func (c clientAddr) Forwarded() bool { return c.client.Forwarded }
+
 // TokenUser returns the user for a client with a read token, or "" for any other client.
 func (c clientAddr) TokenUser() string {
 	if login := c.client.Login; login != nil && login.ByToken {

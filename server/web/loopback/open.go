@@ -48,6 +48,8 @@ func (l *Login) user() string { return cmp.Or(l.User, "default") }
 type Client struct {
 	From, To net.Addr // remote and local address of its connection
 	Login    *Login   // nil if the client sent no credentials
+	// Forwarded is set if From is a proxy; see IsForwarded. The client then counts as remote.
+	Forwarded bool
 }
 
 // Conn is a connection to the node. Callers may also bypass the Redis client library and use Wire directly.

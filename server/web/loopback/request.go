@@ -3,6 +3,7 @@ package loopback
 import (
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 )
 
@@ -20,7 +21,25 @@ func FromRequest(node Node, r *http.Request, login *Login) (Client, error) {
 		return Client{}, err
 	}
 	to, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	return Client{WithCertificate(from, r.TLS), to, login}, nil
+	return Client{From: WithCertificate(from, r.TLS), To: to, Login: login, Forwarded: IsForwarded(r.Header)}, nil
+}
+
+// forwardingHeaders are the headers that proxies add, besides those that begin with X-Forwarded.
+var forwardingHeaders = []string{
+	"forwarded", "via", "x-real-ip", "x-client-ip", "true-client-ip", "cf-connecting-ip", "x-envoy-external-address",
+}
+
+// IsForwarded reports whether HTTP headers or gRPC metadata show that a proxy has forwarded the
+// request. Their values are ignored, because the proxy's client may have chosen them.
+func IsForwarded(header map[string][]string) bool {
+	const prefix = "x-forwarded"
+	for name := range header {
+		is := func(known string) bool { return strings.EqualFold(name, known) }
+		if strings.EqualFold(name[:min(len(name), len(prefix))], prefix) || slices.ContainsFunc(forwardingHeaders, is) {
+			return true
+		}
+	}
+	return false
 }
 
 // BasicLogin returns the HTTP basic auth credentials of a request, or nil.
