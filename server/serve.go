@@ -53,13 +53,17 @@ func (n *Node) serve(ctx context.Context, d *acceptor, ready func(addr string)) 
 	return err
 }
 
-// finish stops the node gracefully: it transfers leadership to other nodes, and completes the commands already received.
+// finish stops the node gracefully: it transfers leadership to other nodes, completes the commands
+// already received, and archives their writes.
 func (n *Node) finish(ctx context.Context) {
 	n.sentinel.resign(ctx)
 	n.http.endStreams(ctx) // before the drain, because ending a streaming call runs commands
 	n.handOver(ctx)
 	close(n.life.stopping)
 	n.drain(ctx)
+	ctx, done := n.life.untilBroken(context.WithoutCancel(ctx))
+	defer done()
+	n.archiver.Finish(ctx)
 }
 
 // drain stops reading from clients, and waits at most stopWithin for the commands already received to be answered.

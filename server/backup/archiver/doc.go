@@ -4,7 +4,7 @@
 // One node writes for all partitions. Every second it samples their applied positions, using a consistent cut in a cluster with
 // several partitions (sample.go). Every few seconds it writes the log entries up to its samples as the next file (write.go), and
 // fetches the entries of partitions that it has no replica of (source.go). The other nodes poll its progress, and take over in turn if
-// it stalls (turn.go).
+// it stalls (turn.go). A node that stops waits until its writes are archived (finish.go).
 //
 // Invariants:
 //
