@@ -141,10 +141,11 @@ type Operator interface {
 	SlowLog() SlowLog
 	// ACLLog returns the log of ACL denials.
 	ACLLog() *ACLLog
-	// ACLFile returns the path of the ACL file, or "" if there is none. ReadACLFile and WriteACLFile read and replace its contents.
+	// ACLFile returns the path of the ACL file, or "" if there is none. LoadACLFile replaces the users with
+	// those in the file, and SaveACLFile does the opposite.
 	ACLFile() string
-	ReadACLFile() (string, error)
-	WriteACLFile(text string) error
+	LoadACLFile() error
+	SaveACLFile() error
 }
 
 // HistorySpan is a time range, in Unix ms, that is divided into Steps intervals.

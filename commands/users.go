@@ -4,7 +4,6 @@ package commands
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -31,8 +30,7 @@ type Users struct {
 	// mu guards the fields below.
 	mu     sync.RWMutex
 	byName map[string]*User
-	// localRules are the ACL rules that set the default user's password on this node only. They are nil if there is no such password.
-	localRules []string
+	own    ownPassword
 	// withheld are the commands that no user may call on this node.
 	withheld []string
 	// started is set once the log has been replayed. Only later changes override the node-local password.
@@ -101,7 +99,7 @@ func (u *Users) Put(name, rules string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if name == DefaultUser && u.started && strings.HasPrefix(rules, forAllNodes) {
-		u.localRules = nil
+		u.own.rules, u.own.overrides = nil, revoked
 	}
 	u.putLocked(name, rules)
 }
@@ -132,14 +130,17 @@ func (u *Users) putLocked(name, rules string) {
 		u.byName[name] = user
 	}
 	user.rules = rules
+	if name == DefaultUser && u.started && !u.own.appliesTo(u.stored(rules)) {
+		u.own.overrides = revoked
+	}
 	user.rights.Store(u.rightsLocked(name, rules).Without(u.catalog, u.withheld))
 }
 
 // rightsLocked returns the permissions that a user with these rules has on this node.
 func (u *Users) rightsLocked(name, rules string) *acl.User {
 	rights := u.stored(rules)
-	if name == DefaultUser && u.localRules != nil {
-		rights, _ = rights.With(u.catalog, u.localRules...) // password rules never fail
+	if name == DefaultUser && u.own.appliesTo(rights) {
+		rights, _ = rights.With(u.catalog, u.own.rules...) // password rules never fail
 	}
 	return rights
 }
@@ -178,18 +179,6 @@ func (u *Users) Replace(each func(fn func(name, rules string) bool)) {
 			u.putLocked(name, "")
 		}
 	}
-}
-
-// SetOwnPassword sets a node-local password for the default user, which overrides the passwords in the state. An empty password
-// removes the override.
-func (u *Users) SetOwnPassword(password string) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.localRules = passwordRules(password)
-	if password == "" {
-		u.localRules = nil
-	}
-	u.putLocked(DefaultUser, u.byName[DefaultUser].rules)
 }
 
 // Withhold denies commands to all users on this node, regardless of their rules. It must be called before the state is loaded.
@@ -335,90 +324,6 @@ func (u *Users) Text() string {
 		b.WriteString(user.Line() + "\n")
 	}
 	return b.String()
-}
-
-// Load atomically replaces all users with those in the text of an ACL file. name is the file name, for errors.
-func (u *Users) Load(name, text string, log LogUsers) error {
-	users, err := u.parseFile(name, text)
-	if err != nil {
-		return err
-	}
-	return retryOnConflict(func() error {
-		changes := u.changesTo(users)
-		if len(changes) == 0 {
-			return nil
-		}
-		return log(changes...)
-	})
-}
-
-// changesTo returns the changes that make the state contain exactly the given users and rules.
-func (u *Users) changesTo(users map[string]string) (changes []UserChange) {
-	u.mu.RLock()
-	defer u.mu.RUnlock()
-	for name, user := range u.byName {
-		if rules := users[name]; rules != user.rules {
-			changes = append(changes, UserChange{name, user.rules, rules})
-		}
-	}
-	for name, rules := range users {
-		if u.byName[name] == nil {
-			changes = append(changes, UserChange{Name: name, Rules: rules})
-		}
-	}
-	slices.SortFunc(changes, func(a, b UserChange) int { return strings.Compare(a.Name, b.Name) })
-	return changes
-}
-
-// parseFile returns the rules of each user in an ACL file, which has one line "user name rule ..." per user, and may have comments. As
-// in Redis, all problems are reported in a single error.
-func (u *Users) parseFile(file, text string) (map[string]string, error) {
-	users := make(map[string]string)
-	var problems []string
-	number := 0
-	for line := range strings.Lines(text) {
-		number++
-		words := acl.Words(line)
-		if len(words) == 0 || words[0][0] == '#' {
-			continue
-		}
-		if errMsg := u.parseLine(users, words); errMsg != "" {
-			problems = append(problems, fmt.Sprintf("%s:%d%s", file, number, errMsg))
-		}
-	}
-	if problems != nil {
-		return nil, errors.New(strings.Join(problems, ". ") + ". WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
-	}
-	return users, nil
-}
-
-func (u *Users) parseLine(users map[string]string, words []string) (errMsg string) {
-	if words[0] != "user" || len(words) < 2 {
-		return " should start with user keyword followed by the username"
-	}
-	name := words[1]
-	if users[name] != "" {
-		return ": WARNING: Duplicate user '" + name + "' found"
-	}
-	rights, err := acl.New().With(u.catalog, words[2:]...)
-	if err != nil {
-		return ": " + redactRuleError(err).Error()
-	}
-	users[name] = rights.String()
-	return ""
-}
-
-// redactRuleError redacts the rule in an error if it may be a password, because ACL file errors are written to the server log.
-func redactRuleError(err error) error {
-	switch err := err.(type) {
-	case *acl.RuleError:
-		if err.Rule[0] != '+' && err.Rule[0] != '-' {
-			return &acl.RuleError{Rule: string(redacted), Reason: err.Reason}
-		}
-	case *acl.ParenthesisError:
-		return &acl.ParenthesisError{Start: string(redacted)}
-	}
-	return err
 }
 
 // LoginFailed records a failed login. It reports whether the client's address has failed so often that the reply must be delayed.

@@ -62,7 +62,12 @@ func compareNames(t *testing.T, found []string, known string) {
 func TestACLFileOfNewerServers(t *testing.T) {
 	const text = "# the shop\n  #user bob on\nuser ann on nopass sanitize-payload ~* &* alldbs +@all -@array\n"
 	var got []commands.UserChange
-	err := commands.NewUsers(commandstest.Table()).Load("users.acl", text, func(changes ...commands.UserChange) error {
+	users := commands.NewUsers(commandstest.Table())
+	file, err := users.ParseFile("users.acl", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = users.Load(commands.FileLoad{Users: file}, func(changes ...commands.UserChange) error {
 		got = changes
 		return nil
 	})

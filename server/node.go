@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/spool"
@@ -46,6 +47,9 @@ type Node struct {
 	partitions *partitions.Set
 	users      *commands.Users
 	memory     *memoryUse
+
+	usersRecord usersRecord
+	usersLoaded atomic.Bool // users has the state and the configured users
 
 	front *resp.Server // serves clients
 	addrs clientAddrs

@@ -61,7 +61,6 @@ func (n *Node) openComponents(ctx context.Context, c *config.Config, logger *slo
 	n.logger = n.diagnostics.WrapLogger(logger)
 	n.users = commands.NewUsers(n.outside.Table)
 	n.users.Withhold(c.Withheld())
-	n.users.SetOwnPassword(c.RequirePass)
 	n.warnSettings(c)
 	if disk.Lacks(n.fs, c.Dir, "node.json") { // a new directory has no user with a password yet
 		n.warnProtected(c)
@@ -78,6 +77,7 @@ func (n *Node) openComponents(ctx context.Context, c *config.Config, logger *slo
 	}
 	for _, step := range []func() error{
 		func() error { return n.openDisk(ctx) },
+		n.openUsers,
 		n.openRole,
 		n.openMembership,
 		n.openPartitions,
@@ -143,7 +143,7 @@ func (n *Node) openMembership() (err error) {
 	}
 	n.membership, err = membership.Open(membership.Options{
 		Live: n.live, Disk: n.disk, Bootstrap: n.bootstrap, Origin: n.start.origin, Program: cluster.Program{Version: Version, MaxLevel: n.outside.Table.Level()},
-		Node: clusterNode{n}, Fail: n.life.fail, Wall: n.outside.Wall, FileStall: n.fileStall, Logger: n.logger,
+		Node: clusterNode{n}, NeedsPassword: n.needsPassword, Fail: n.life.fail, Wall: n.outside.Wall, FileStall: n.fileStall, Logger: n.logger,
 	})
 	if err == nil {
 		n.cluster, n.observer, n.rpc = n.membership.Admin, n.membership.Observer, n.membership.Cluster.RPC

@@ -13,7 +13,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/resp"
@@ -37,9 +36,9 @@ func (n *Node) startObstacle() string {
 		err = n.checkDowngrade(next.Version)
 	}
 	if c := next.Config; err == nil && c != nil {
-		discard := func(...commands.UserChange) error { return nil }
+		_, users := n.configuredUsers(c)
 		silent := slog.New(slog.DiscardHandler)
-		err = cmp.Or(checkKeys(c), certs.New(silent).Load(c), n.checkMembership(ctx, c), n.loadUsersOf(c, discard, silent), n.tryNewAddrs(c), tryNewSocket(c))
+		err = cmp.Or(checkKeys(c), certs.New(silent).Load(c), n.checkMembership(ctx, c), users, n.tryNewAddrs(c), tryNewSocket(c))
 	}
 	if err == nil {
 		return ""

@@ -8,7 +8,6 @@ import (
 
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/host/supervisor"
 )
 
@@ -72,6 +71,7 @@ func (n *Node) runComponents(ctx, lifetime context.Context, ready func(addr stri
 // beforeStop runs after the last client has gone, unless the node has failed.
 func (n *Node) beforeStop(ctx context.Context) {
 	if !syncx.Closed(n.life.broken) {
+		n.recordUsers(nil) // another node may have revoked this node's password
 		n.partitions.Snapshotter.BeforeStop(ctx)
 	}
 }
@@ -155,9 +155,6 @@ func (n *Node) syncConfig() error {
 	if err := n.partitions.Settings.Initialize(); err != nil {
 		return err
 	}
-	if n.role.Get().Role != meta.Leads || n.partitions.Follows() { // a standby gets its users from the primary
-		return nil
-	}
 	return n.loadUsers()
 }
 
@@ -167,6 +164,7 @@ func (n *Node) runConfigured(runCtx context.Context, wg *sync.WaitGroup) {
 		n.warnProtected(n.live.Config())
 	}
 	n.warnOpen(n.live.Config())
+	n.warnRevoked(n.live.Config())
 	warnRedirect(n)
 	warnLevel(n)
 	n.warnOverruled()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -52,6 +53,15 @@ func (n *Node) warnOpen(c *config.Config) {
 	}
 }
 
+// warnRevoked warns if requirepass has no effect.
+func (n *Node) warnRevoked(c *config.Config) {
+	rights := n.users.Named(commands.DefaultUser).Rights()
+	if c.RequirePass != "" && rights.On() && !rights.Accepts([]byte(c.RequirePass)) {
+		n.logger.Warn("ignoring requirepass, because the password was changed after this node first started with it: "+
+			"set the current password, or a new one if that is lost", "code", "config-password-revoked")
+	}
+}
+
 // warnRedirect warns if redirects defeat an unsharded database.
 func warnRedirect(n *Node) {
 	if dbs := n.partitions.Modes.Sharding().Unsharded(); len(dbs) > 0 && n.redirects() {
@@ -60,7 +70,7 @@ func warnRedirect(n *Node) {
 	}
 }
 
-// warnLevel warns while the feature level lets scripts bypass ACL checks. A standalone node does not raise its level over time.
+// warnLevel warns while the feature level lets scripts bypass ACL checks.
 func warnLevel(n *Node) {
 	const checksScripts = 4
 	if level, _ := n.partitions.Levels(); level < checksScripts && n.membership == nil {

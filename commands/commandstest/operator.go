@@ -34,8 +34,8 @@ func (n *coreNode) FreeMemory()                                  {}
 func (n *coreNode) Upgrade() error                               { return nil }
 func (n *coreNode) ACLLog() *commands.ACLLog                     { return &n.denied }
 func (n *coreNode) ACLFile() string                              { return "" }
-func (n *coreNode) ReadACLFile() (string, error)                 { return "", nil }
-func (n *coreNode) WriteACLFile(string) error                    { return nil }
+func (n *coreNode) LoadACLFile() error                           { return nil }
+func (n *coreNode) SaveACLFile() error                           { return nil }
 func (n *coreNode) BeginBackup(bool) (string, error)             { return "", nil }
 func (n *coreNode) BackupPart(string) ([]byte, error)            { return nil, nil }
 func (n *coreNode) SendForRedis(bool, func([]byte) bool) error   { return nil }

@@ -21,7 +21,7 @@ var (
 		// Users survive a restart without the ACL file, which is meant for other programs or another cluster.
 		Class: Barrier,
 		Serve: func(c *ServeCall) error {
-			return withACLFile(c, func(n commands.Node) error { return n.WriteACLFile(n.Users().Text()) })
+			return withACLFile(c, commands.Node.SaveACLFile)
 		},
 	}
 	aclLoad = Command{
@@ -29,16 +29,10 @@ var (
 		Summary: "Reloads the rules from the configured ACL file.",
 		Since:   "6.0.0", Group: "server", Complexity: "O(N). Where N is the number of configured users.",
 		Arity: 2, Flags: Admin | NoScript | Loading | Stale, Categories: CatAdmin | CatSlow | CatDangerous,
-		Differences: "Changes the users on all nodes.",
+		Differences: "Changes the users on all nodes. If the file has no `default` user, that user [is not reset](../run/security.md#acl-files).",
 		Class:       Barrier,
 		Serve: func(c *ServeCall) error {
-			return withACLFile(c, func(n commands.Node) error {
-				text, err := n.ReadACLFile()
-				if err != nil {
-					return err
-				}
-				return n.Users().Load(n.ACLFile(), text, n.LogUsers)
-			})
+			return withACLFile(c, commands.Node.LoadACLFile)
 		},
 	}
 )

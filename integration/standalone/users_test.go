@@ -119,7 +119,7 @@ func TestOperatorsAreLogged(t *testing.T) {
 	}
 }
 
-// A password in a node's configuration overrides the cluster's users on that node, until it is changed on that node.
+// A password in a node's configuration overrides the cluster's users on that node, until the password is changed.
 func TestOwnPassword(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -142,7 +142,10 @@ func TestOwnPassword(t *testing.T) {
 	}
 	p.MustStop()
 	p = node.NewServer(t, dir, "--requirepass", "own")
-	node.MustDo(t, p.ClientAs("", "own"), "PING")
+	if got := node.CodeOf(p.ClientAs("", "own"), "PING"); got != "WRONGPASS" {
+		t.Errorf("the password before, after a start with it: %q", got)
+	}
+	node.MustDo(t, p.ClientAs("", "new"), "PING")
 }
 
 func TestUsersFromFiles(t *testing.T) {
@@ -178,9 +181,11 @@ func TestUsersFromFiles(t *testing.T) {
 	p.MustStop()
 	write(users, "\ufeffuser eve on >e +ping\r")
 	p = node.NewServer(t, dir, "--aclfile", users)
-	if got := node.CodeOf(p.ClientAs("eve", "e"), "PING"); got != "WRONGPASS" {
-		t.Errorf("a user that was added to the file later: %q", got)
+	node.MustDo(t, p.ClientAs("eve", "e"), "PING")
+	if got := node.CodeOf(p.ClientAs("bob", "b"), "PING"); got != "WRONGPASS" {
+		t.Errorf("a user that was removed from the file: %q", got)
 	}
+	node.MustDo(t, p.Client(), "ACL", "DELUSER", "eve")
 	p.MustStop()
 	p = node.NewServer(t, dir, "--aclfile", users, "--aclfile-load", "always")
 	node.MustDo(t, p.ClientAs("eve", "e"), "PING")

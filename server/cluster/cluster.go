@@ -61,6 +61,9 @@ type Options struct {
 	AlternateSecret  string
 	TLS              *tls.Config
 	NoAuthentication bool // allows a cluster without Secret and without TLS
+	// NeedsPassword, if not nil, reports whether clients must log in, and whether that is known yet.
+	// With NoAuthentication, no node may then join.
+	NeedsPassword func() (needs, known bool)
 	// ElectionTimeout applies to the meta group. Zero means the default.
 	ElectionTimeout time.Duration
 	// Wall is the clock that timestamps the meta group's log entries. If nil, time.Now is used.
@@ -152,7 +155,7 @@ func New(o Options) (*Cluster, error) {
 	o.Join = slices.DeleteFunc(slices.Clone(o.Join), func(addr string) bool { return addr == o.Addr }) // drop this node's own address, as all nodes may share one list
 	o.Program.MaxLevel = max(o.Program.MaxLevel, feature.First)
 	if o.RaiseAfter == 0 {
-		o.RaiseAfter = defaultRaiseAfter
+		o.RaiseAfter = DefaultRaiseAfter
 	}
 	c := &Cluster{o: o, keeperWake: syncx.NewSignal(), restored: make(chan struct{}), leaving: make(chan struct{}), kept: make(chan struct{}), greet: make(chan uint64, meta.MaxNodes)}
 	c.Meta, c.Versions, c.Groups = &Meta{c: c}, &Versions{c: c}, &Groups{c: c}

@@ -44,12 +44,35 @@ func peersOf(s *meta.State) *Peers {
 	return &Peers{Cluster: s.Cluster(), Partitions: s.Partitions(), Databases: databases, Nodes: s.Nodes()}
 }
 
-func (jn *joiner) answerHello(context.Context, mesh.Identity, rpc.None) (peersJSON, error) {
+func (jn *joiner) answerHello(_ context.Context, from mesh.Identity, _ rpc.None) (peersJSON, error) {
 	s := jn.c.Meta.State()
 	if !joinable(s) {
 		return peersJSON{}, errNotYet
 	}
+	if from.Cluster == "" { // reject a new node before it creates its data directory
+		if err := jn.checkAuthentication(); err != nil {
+			return peersJSON{}, err
+		}
+	}
 	return jn.describe(s), nil
+}
+
+// errNoSecret rejects a new node that could read all data without the password.
+var errNoSecret = errors.New("the cluster has a password, so joining requires cluster-secret or a certificate: " +
+	"stop all nodes, and start them with the same cluster-secret")
+
+// checkAuthentication returns an error if clients must authenticate, but nodes need not.
+func (jn *joiner) checkAuthentication() error {
+	if !jn.c.o.NoAuthentication || jn.c.o.NeedsPassword == nil {
+		return nil
+	}
+	switch needs, known := jn.c.o.NeedsPassword(); {
+	case needs:
+		return errNoSecret
+	case !known:
+		return rpc.ErrNotReady
+	}
+	return nil
 }
 
 // joinable reports whether the meta state has everything that a joining node needs: the cluster is bootstrapped, and its number of
@@ -68,6 +91,11 @@ func (jn *joiner) answerJoin(ctx context.Context, from mesh.Identity, n nodeJSON
 	}
 	if !joinable(jn.c.Meta.State()) {
 		return peersJSON{}, errNotYet
+	}
+	if !jn.c.Meta.hasNode(from.Node) { // a member asks again after it has lost peers.json
+		if err := jn.checkAuthentication(); err != nil {
+			return peersJSON{}, err
+		}
 	}
 	if err := checkLevel(jn.c.Meta.State(), n.Knows); err != nil {
 		return peersJSON{}, err

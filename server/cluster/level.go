@@ -17,7 +17,8 @@ import (
 // group raises the level once all members, including those that are down, have supported a higher one for an hour. Until then each
 // member can be rolled back to its previous release.
 
-const defaultRaiseAfter = time.Hour
+// DefaultRaiseAfter is that hour. It also applies to a standalone node.
+const DefaultRaiseAfter = time.Hour
 
 // errTooOld is returned for a binary that does not support the cluster's log feature level.
 var errTooOld = errors.New("start a newer version of millrace on the node")

@@ -62,6 +62,9 @@ func (c *Cluster) Recruit(ctx context.Context, addr string) error {
 	if !joinable(s) {
 		return errNotYet
 	}
+	if err := c.joiner.checkAuthentication(); err != nil {
+		return err
+	}
 	peer, _, err := recruit.CallAddr(ctx, c.RPC, addr, c.joiner.describe(s))
 	var remote *mesh.RemoteError
 	var refused *mesh.RefusedError

@@ -126,6 +126,8 @@ type Config struct {
 	differences string
 	// asRedis is set by LoadRedisServer: the file is a redis.conf, and overrides the environment.
 	asRedis bool
+	// localHTTP keeps the automatic HTTP address on loopback. Redis has no such port, so a firewall may not cover it.
+	localHTTP bool
 	// origins records the source of each value that is not a default. It is immutable and shared by all copies of a Config.
 	origins *origins
 }

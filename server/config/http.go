@@ -20,6 +20,9 @@ func (c *Config) HTTPAddress(bound string) (addr string, chosen bool) {
 		return c.HTTPAddr, c.HTTPAddr != ""
 	}
 	host, port, err := net.SplitHostPort(bound)
+	if c.localHTTP && !isLoopback(bound) {
+		host = "127.0.0.1"
+	}
 	if _, asked, _ := net.SplitHostPort(c.FirstAddr()); asked == "0" {
 		return net.JoinHostPort(host, "0"), false
 	}

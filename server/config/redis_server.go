@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/textfile"
@@ -51,7 +52,27 @@ func LoadRedisServer(args []string) (*Config, error) {
 		}
 	}
 	r.resolvePaths(c)
+	c.localHTTP = !c.hasPassword()
 	return c.checked()
+}
+
+// hasPassword reports whether the configuration gives the default user a password, or disables it.
+func (c *Config) hasPassword() bool {
+	users := c.users
+	if c.ACLFile != "" {
+		text, _ := textfile.Read(c.ACLFile) // the node reports the error when it loads the users
+		users = string(text)
+	}
+	for line := range strings.Lines(users) {
+		words := strings.Fields(line)
+		if len(words) < 2 || words[0] != "user" || words[1] != "default" {
+			continue
+		}
+		if rules := strings.Fields(lower(line)); !slices.Contains(rules, "on") || !slices.Contains(rules, "nopass") {
+			return true
+		}
+	}
+	return c.RequirePass != ""
 }
 
 // loadEnvironment loads the settings from environment variables only.

@@ -112,6 +112,28 @@ func TestRedisServerBeatsVariables(t *testing.T) {
 	}
 }
 
+// Redis has no HTTP port, so a firewall that protects a Redis without a password may not cover it.
+func TestRedisServerWithoutAPasswordServesHTTPLocally(t *testing.T) {
+	const local, everywhere = "127.0.0.1:9000", "[::]:9000"
+	for args, want := range map[string]string{
+		"":                                local,
+		"--protected-mode no":             local,
+		"--user ann on >a":                local,
+		"--user default on nopass":        local,
+		"--aclfile " + writeFile(t, "\n"): local,
+		"--http-addr [::]:9000":           everywhere,
+		"--requirepass x":                 everywhere,
+		"--user default on >x":            everywhere,
+		"--aclfile " + writeFile(t, "user default off\n"): everywhere,
+	} {
+		c, err := asRedis(strings.TrimSpace("--bind * --port 7000 " + args))
+		must.OK(t, err)
+		if got, _ := c.HTTPAddress("[::]:7000"); got != want {
+			t.Errorf("%s: HTTP at %s, want %s", args, got, want)
+		}
+	}
+}
+
 func TestDifferencesFromRedisAreTold(t *testing.T) {
 	for args, want := range map[string]string{
 		"--port 7000":                               "bind: ",

@@ -179,8 +179,8 @@ var settings = []Setting{
 	{
 		Name: "aclfile-load", Type: Enum, Default: "first", Group: GroupClients, Scope: Node, Change: Restart,
 		Values: []string{"first", "always"},
-		Effect: "When to load `aclfile` at startup. `first`: only if the node has no users yet. `always`: at every start, which discards later " +
-			"ACL SETUSER changes.",
+		Effect: "How a start loads `aclfile`. `first`: it applies the lines that were added, changed or removed. `always`: it replaces all users, " +
+			"which discards ACL SETUSER changes.",
 		field: func(c *Config) any { return (*string)(&c.ACLFileLoad) },
 	},
 	{

@@ -63,6 +63,9 @@ func (u *User) On() bool { return u.on }
 // Open reports whether a client may log in with any password.
 func (u *User) Open() bool { return u.on && u.anyPass }
 
+// AnyPassword reports whether the user has the flag nopass.
+func (u *User) AnyPassword() bool { return u.anyPass }
+
 // Unlimited reports whether the user has all permissions. It is cheap to call.
 func (u *User) Unlimited() bool { return u.selectors[0].unlimited() }
 

@@ -65,6 +65,8 @@ type Options struct {
 	Wall      func() time.Time
 	FileStall func() vfs.Stalls // see cluster.Options
 
+	NeedsPassword func() (needs, known bool) // see cluster.Options
+
 	Logger *slog.Logger
 }
 
@@ -125,7 +127,7 @@ func Open(o Options) (*Membership, error) {
 		Addr: c.ClusterAddress(e.Listener.Addr().String()), Join: c.JoinAddrs(), Joins: c.Join != "", Founds: e.Founds, Founders: e.Founders,
 		Replicas: c.ReplicasIn(true), FS: dir.FS(), Dir: dir.Dir(),
 		Secret: c.ClusterSecret, AlternateSecret: c.ClusterSecretAlternate, TLS: e.TLS, NoAuthentication: c.ClusterSecret == "" && e.TLS == nil,
-		Listener: e.Listener, Dial: e.o.Dial, Intercept: e.o.Intercept, ElectionTimeout: c.ElectionTimeout, Wall: o.Wall,
+		NeedsPassword: o.NeedsPassword, Listener: e.Listener, Dial: e.o.Dial, Intercept: e.o.Intercept, ElectionTimeout: c.ElectionTimeout, Wall: o.Wall,
 		Stores:     replication.Stores{Log: raftstore.NewLog(m.snapshots), Stable: raftstore.NewStable(m.group), Snapshots: m.snapshots},
 		CheckSpace: o.Disk.Refuse, LowOnDisk: o.Disk.Low, CopySpace: o.Disk.CopySpace,
 		Disk: o.Disk.Log, FileStall: o.FileStall, Host: clusterHost{m}, Fatal: m.fatal, Logger: o.Logger,

@@ -303,6 +303,7 @@ var phrases = []struct {
 	{ErrJoinRejected, "the node is leaving the cluster", true},
 	{ErrJoinRejected, "the cluster has as many as it can have", true},
 	{ErrJoinRejected, "start a newer version of millrace on the node", true},
+	{ErrJoinRejected, "joining requires cluster-secret", true},
 	{ErrConflict, ErrConflict.Error(), true},
 	{ErrDialedSelf, ErrDialedSelf.Error(), false},
 }
