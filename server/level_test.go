@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
@@ -236,4 +237,60 @@ func TestDeadIDKeepsTheLevel(t *testing.T) {
 		c.Must(t, "SET k b")
 	}))
 	must.OK(t, live(t, disk, older, func(*servertest.Client) {}))
+}
+
+func wantLevel(t *testing.T, when string, p *process, want uint32) {
+	t.Helper()
+	if lowest, highest := p.partitions.Levels(); lowest != want || highest != want {
+		t.Errorf("%s: levels %d to %d, want %d", when, lowest, highest, want)
+	}
+}
+
+func TestStandaloneNodeRaisesItsLevelAfterAnHour(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		s := newSite(t)
+		s.table = commandstest.TableAt(feature.Newest - 1)
+		p, _ := s.start("n0", servertest.InPartitions(2))
+		s.table = nil
+		must.OK(t, p.stop(t))
+		p, _ = s.start("n0", servertest.InPartitions(2))
+		time.Sleep(2 * time.Minute)
+		must.OK(t, p.stop(t))
+		p, c := s.start("n0", servertest.InPartitions(2))
+		c.Expect(t, `
+			XGROUP CREATE jobs g 0 MKSTREAM
+			XQ.SET jobs MAXLEN 100 ACKED
+			XQ.SET jobs GROUP g ACKWAIT 1000 ORDERBY k
+			XQ.SET rows COMPACTBY k TOMBSTONE deleted
+			XADD jobs * k a
+			XREADGROUP GROUP g c STREAMS jobs >
+			ACL SETUSER ann on
+			SAVE`)
+		time.Sleep(59 * time.Minute)
+		wantLevel(t, "59 minutes after a restart", p, feature.Newest-1)
+		time.Sleep(2 * time.Minute)
+		wantLevel(t, "after an hour", p, feature.Newest)
+		must.OK(t, p.stop(t))
+		p, _ = s.start("n0", servertest.InPartitions(2))
+		wantLevel(t, "after the next start", p, feature.Newest)
+	})
+}
+
+func TestStandbyKeepsItsLevelUntilAnHourAfterItsPromotion(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		s := newSite(t)
+		s.table = commandstest.TableAt(feature.Newest - 1)
+		primary, _ := s.start("n0", archiving)
+		must.OK(t, primary.stop(t))
+		s.table = nil
+		p, _ := s.start("standby", following)
+		time.Sleep(61 * time.Minute)
+		wantLevel(t, "as a standby", p, feature.Newest-1)
+		_, err := node{p.Node}.Promote(commands.Promotion{Force: true})
+		must.OK(t, err)
+		time.Sleep(59 * time.Minute)
+		wantLevel(t, "59 minutes after the promotion", p, feature.Newest-1)
+		time.Sleep(2 * time.Minute)
+		wantLevel(t, "an hour after the promotion", p, feature.Newest)
+	})
 }

@@ -35,7 +35,7 @@ func (no node) SendForRedis(functionsOnly bool, send func([]byte) bool) error {
 
 func (no node) BackupNow() (name string, err error) { return no.n.backups.Now() }
 
-func (no node) Upgrade() error { return no.n.partitions.Upgrade() }
+func (no node) Upgrade() error { return no.n.partitions.Upgrade(nil, "MILLRACE UPGRADE") }
 
 func (no node) OutOfMemory(more int64) bool { return no.n.memory.Exceeds(more) }
 

@@ -170,6 +170,8 @@ func (n *Node) runConfigured(runCtx context.Context, wg *sync.WaitGroup) {
 	n.warnOverruled()
 	if n.membership != nil {
 		wg.Go(func() { n.membership.FollowSettings(runCtx, n.followSettings) })
+	} else {
+		wg.Go(func() { n.raiseLevel(runCtx) })
 	}
 	wg.Go(func() { warnOutdatedGroups(runCtx, n) })
 	wg.Go(func() { n.backups.Run(runCtx) })

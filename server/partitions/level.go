@@ -57,10 +57,11 @@ func (s *Set) HasLevel(level uint32, what string) error {
 	return s.Allows(level, what)
 }
 
-// Upgrade raises a standalone node to the highest feature level that this binary supports.
-func (s *Set) Upgrade() error {
-	if err := s.Allows(s.o.Table.Level(), "MILLRACE UPGRADE"); err != nil {
+// Upgrade raises a standalone node to the highest feature level that this binary supports. It also
+// returns when stop is closed. stop may be nil. cause is for the server log.
+func (s *Set) Upgrade(stop <-chan struct{}, cause string) error {
+	if err := s.Allows(s.o.Table.Level(), cause); err != nil {
 		return err
 	}
-	return s.Settings.LogNothing(nil) // append an entry to each log, which persists the new level
+	return s.Settings.LogNothing(stop) // append an entry to each log, which persists the new level
 }

@@ -16,7 +16,8 @@ func (r *Report) notes() (notes []string) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if gains := upgradeGains(n); r.Standalone && gains != "" {
-			notes = append(notes, "This node is at feature level "+display.Number(int64(n.Level))+". After millrace cluster upgrade, "+gains)
+			notes = append(notes, "This node is at feature level "+display.Number(int64(n.Level))+". The level rises after an hour of "+
+				"uninterrupted running, or with millrace cluster upgrade. Then "+gains)
 		}
 		if n.ColdEntries.Files > 0 && r.hasOnlyReplica(n) && r.Backups().File == "" {
 			notes = append(notes, r.about(n)+" has cold entries ("+display.Bytes(n.ColdEntries.Files)+") with neither a replica nor "+
