@@ -254,7 +254,7 @@ func TestChartWithSecretsOfItsOwn(t *testing.T) {
 	if class := set.Spec.VolumeClaimTemplates[0].Spec.StorageClassName; class == nil || *class != "fast" {
 		t.Errorf("%v", class)
 	}
-	given := get[*core.Secret](t, render(t, `{password: "a: b\"", clusterSecret: 12}`), "Secret orders-millrace")
+	given := get[*core.Secret](t, render(t, `{password: "a: b\"", clusterSecret: "12"}`), "Secret orders-millrace")
 	if string(given.Data["password"]) != `a: b"` || string(given.Data["cluster-secret"]) != "12" {
 		t.Errorf("%s", given.Data)
 	}

@@ -86,6 +86,15 @@ func TestBehindNginx(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), waittest.Patience)
 	defer cancel()
+	refused := must.Get(http.Get("http://" + paged + "/v1/streams"))(t)
+	defer refused.Body.Close()
+	if refused.StatusCode != http.StatusForbidden {
+		t.Errorf("in protected mode, a request through the proxy gets %s", refused.Status)
+	}
+	if _, err := api.NewStreamsClient(grpcTo(t, grpc)).Read(ctx, &api.ReadRequest{Stream: "s"}); !strings.Contains(fmt.Sprint(err), "no password is set") {
+		t.Errorf("in protected mode, a gRPC call through the proxy gets %v", err)
+	}
+	node.MustDo(t, p.Client(), "CONFIG", "SET", "protected-mode", "no")
 	for i, address := range []string{plain, paged} {
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/v1/streams/s/follow?after=$", nil)
 		if err != nil {
@@ -131,7 +140,7 @@ func TestPagesResumeBehindNginx(t *testing.T) {
 	startNginx(t, proxy, nginxPage(t, upstream, "443 ssl", proxy+" ssl", "8443 ssl", ports.Reserve(t)))
 	pages := site(t, func() string { return node.CodeOn(t, apiPage, "html", apiNode, "https://"+proxy) })
 	start := func() *node.Server {
-		return node.NewServer(t, dir, "--http-addr", upstream, "--http-allow-origins", pages.URL)
+		return node.NewServer(t, dir, "--http-addr", upstream, "--http-allow-origins", pages.URL, "--protected-mode", "no")
 	}
 	p := start()
 	b := browser.Open(t, "")
