@@ -2,7 +2,6 @@ package records
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -26,7 +25,7 @@ var (
 	errNotWindows1252 = errors.New("the text has a byte that windows-1252 does not define: convert it with iconv, or pass --encoding binary to keep its bytes")
 )
 
-// decode converts the input to UTF-8 without a byte-order mark, whose lines end in LF or CRLF. invalid
+// decode converts the input to UTF-8 without a byte-order mark. invalid
 // is the error for a record that is not valid in the detected encoding; it is nil for binary input.
 func decode(from io.Reader, encoding string) (text io.Reader, invalid, _ error) {
 	in := bufio.NewReaderSize(&finalError{from: from}, bufferSize)
@@ -48,9 +47,6 @@ func decode(from io.Reader, encoding string) (text io.Reader, invalid, _ error) 
 		text, invalid = &decoder{in: in, next: nextUTF16(order)}, errNotUTF16
 	case encoding == "windows-1252":
 		text, invalid = &decoder{in: in, next: nextWindows1252}, errNotWindows1252
-	}
-	if !strings.Contains(head, "\n") && strings.Count(head, "\r") > 1 {
-		text = macLines{text}
 	}
 	return text, invalid, nil
 }
@@ -81,16 +77,6 @@ func (f *finalError) Read(b []byte) (n int, _ error) {
 		n, f.err = f.from.Read(b)
 	}
 	return n, f.err
-}
-
-// macLines converts the line endings of classic Mac OS, which Excel still offers.
-type macLines struct{ from io.Reader }
-
-// Read implements io.Reader.
-func (m macLines) Read(b []byte) (int, error) {
-	n, err := m.from.Read(b)
-	copy(b, bytes.ReplaceAll(b[:n], []byte("\r"), []byte("\n")))
-	return n, err
 }
 
 // recordLimit fails if too much is read for one record, as after a missing quote.

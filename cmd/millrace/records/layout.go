@@ -40,6 +40,11 @@ func (p *parser) detectLayout() (*layout, error) {
 	mayBeColumn := p.Format != "" || usual != 0 && p.Delimiter == 0
 	flagged := p.Format != "" || p.Delimiter != 0 || p.HeaderLine != 0
 	declared := flagged || usual != 0
+	start := peekUntil(p.in, func(head string) bool { return strings.ContainsAny(strings.TrimSuffix(head, "\r"), "\r\n") })
+	firstLine, _, _ := strings.Cut(strings.ReplaceAll(start, "\r", "\n"), "\n")
+	if (declared || strings.ContainsAny(firstLine, delimiters)) && hasCRRows(start) {
+		p.convertCR()
+	}
 	head := peekUntil(p.in, func(head string) bool {
 		head = head[:strings.LastIndexByte(head, '\n')+1]
 		found := p.layouts(head)

@@ -79,6 +79,10 @@ func Read(from io.Reader, o Options, emit func(Record)) error {
 }
 
 func (p *parser) read() error {
+	start := peekUntil(p.in, func(head string) bool { return len(head) > 2 || strings.Contains(head, "\n") })
+	if p.Encoding != "binary" && hasCRLines(start) {
+		p.convertCR()
+	}
 	if p.Format == "lines" || p.Field != "" {
 		return p.readLines()
 	}
