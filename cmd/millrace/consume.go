@@ -24,7 +24,7 @@ func newConsume() *cobra.Command {
 		"standard input, and JOB_ID, JOB_ATTEMPT, JOB_STREAM and JOB_GROUP in its\n" +
 		"environment. Exit status 0 acknowledges the job, 65 fails it permanently, and\n" +
 		"any other retries it. Only the settings that flags name are changed."
-	o := consume.Options{Batch: 100, Concurrency: 1, ClaimAfter: 30 * time.Second, Drain: 25 * time.Second}
+	o := consume.Options{Prints: true, Batch: 100, Concurrency: 1, ClaimAfter: 30 * time.Second, Drain: 25 * time.Second}
 	var program consume.Program
 	flags := c.own.Flags
 	flags.StringVarP(&o.Group, "group", "g", "", "`name` of the consumer group")
@@ -54,9 +54,11 @@ func newConsume() *cobra.Command {
 			}
 			program.Args, program.Stream, program.Group = append([]string{*path}, args[1:]...), o.Stream, o.Group
 			program.Stdout, program.Stderr = c.OutOrStdout(), c.ErrOrStderr()
-			o.Handle, o.Batch, o.StoresResults = program.Handle, 1, program.Result
+			o.Handle, o.Prints, o.Batch, o.StoresResults = program.Handle, false, 1, program.Result
 		case len(args) > 1 || o.Concurrency > 1 || program.Timeout > 0 || program.Result || program.Progress:
 			return usageError{errors.New("--concurrency, --timeout, --result, --progress and arguments need --exec")}
+		case client.IsPipe(c.OutOrStdout()):
+			o.Batch = 1 // each job is acknowledged before the next is written
 		}
 		return c.connected(func(s *client.Session) error {
 			c.outlastOutages(s)

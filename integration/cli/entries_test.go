@@ -44,6 +44,20 @@ func TestCLICopiesBytesWithNarrowRights(t *testing.T) {
 	})
 }
 
+func TestConsumeAcknowledgesOnlyWhatThePipesReaderHasTaken(t *testing.T) {
+	onEachKind(t, "stream topic redis", func(sh *node.Shell) {
+		for i := range 20 {
+			sh.Do(fmt.Sprint("XADD s * k 1 n ", i))
+		}
+		sh.Succeeds("millrace consume s -g g | head -n 1", `"n": "0"`)
+		sh.Succeeds(`millrace consume s -g g | { read -r job; echo "$job"; read -r -n 5 part; }`, `"n": "1"`)
+		rest := sh.Succeeds("millrace consume s -g g -n 18 | cat", `"n": "2"`, `"n": "19"`)
+		if !strings.HasPrefix(sh.Do("XPENDING s g"), "[0 ") || strings.Contains(rest, `"n": "1"`) {
+			sh.Errorf("printed %s, pending %s", rest, sh.Do("XPENDING s g"))
+		}
+	})
+}
+
 func TestProduceKeepsOrderWhileTheStreamIsFull(t *testing.T) {
 	onEachKind(t, "topic stream", func(sh *node.Shell) {
 		sh.Do("XGROUP CREATE s g 0 MKSTREAM")

@@ -23,26 +23,6 @@ const ExitFatal = 65
 // maxError is how much of the end of standard error is searched for the message of an error.
 const maxError = 128 << 10
 
-// Print returns a handler that writes each job to out.
-func Print(out io.Writer, format client.Format) Handler {
-	return func(ctx context.Context, a *Attempt) error {
-		written := make(chan error, 1)
-		go func() { // a blocked write cannot be interrupted, only abandoned
-			_, err := out.Write(format(&a.Entry, nil))
-			written <- err
-		}()
-		select {
-		case err := <-written:
-			return err
-		case <-ctx.Done():
-		}
-		if errors.Is(context.Cause(ctx), errLost) { // the worker continues, so the line must be finished
-			return <-written
-		}
-		return ctx.Err()
-	}
-}
-
 // Program is a program that processes one job per run.
 type Program struct {
 	Args           []string // the first is its path

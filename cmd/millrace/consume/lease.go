@@ -30,7 +30,7 @@ type rules struct {
 func (w *worker) loadRules(ctx context.Context) error {
 	group, err := w.heartbeats.XQ(ctx).Group(w.Stream, w.Group)
 	// Printing is quick, and fails no job, so it is safe without the settings.
-	if err != nil && !errcode.IsUnknown(err) && (w.Batch == 1 || !errcode.Is(err, errcode.NoPerm)) {
+	if err != nil && !errcode.IsUnknown(err) && (!w.Prints || !errcode.Is(err, errcode.NoPerm)) {
 		return err
 	}
 	r := new(rules)

@@ -26,7 +26,7 @@ type plainGroup struct {
 func (g *plainGroup) read(ctx context.Context, n int) ([]client.Entry, error) {
 	for time.Now().UnixMilli() >= g.nextScan.Load() && ctx.Err() == nil {
 		claimed, err := g.claim(ctx, n)
-		if errcode.Is(err, errcode.NoPerm) && g.Batch > 1 {
+		if errcode.Is(err, errcode.NoPerm) && g.Prints {
 			g.notify("Warning: without +xpending +xclaim, no pending entries are claimed.")
 			g.nextScan.Store(math.MaxInt64)
 		} else if err != nil || len(claimed) > 0 {

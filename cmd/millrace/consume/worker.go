@@ -57,7 +57,8 @@ type Options struct {
 	Consumer      string // empty for a temporary one
 	Handle        Handler
 	StoresResults bool // Handle sets results
-	Batch         int  // jobs per read; above 1, Handle must return no Failure
+	Prints        bool // Handle is quick, and returns no Failure
+	Batch         int  // jobs per read; above 1 only with Prints
 	Concurrency   int
 	Count         int             // stop after this many deliveries; 0 for no limit
 	Idle          time.Duration   // stop after this long without a job; 0 for no limit
