@@ -23,6 +23,7 @@ const (
 // corrected lists the promised lines that were wrong, with the reason for the change.
 var corrected = map[string]string{
 	`setting stream-idmp-maxsize: flag --stream-idmp-maxsize, variable MILLRACE_STREAM_IDMP_MAXSIZE, key stream-idmp-maxsize, default "100"`: "a repeated XADD added an entry again long before stream-idmp-duration was over",
+	`setting redirect-scan: flag --redirect-scan, variable MILLRACE_REDIRECT_SCAN, key redirect-scan, default "cluster"`:                     "cluster clients counted and scanned each key once for each master",
 	"command millrace|nodes: arity 2, admin, noscript":        "a node that waits for a majority refused it, with flags that say so",
 	"json of millrace cluster status, : bool":                 "an unexported field, which the JSON never had",
 	"json of millrace top, nodes.move.: object":               "an embedded struct, whose fields the JSON has directly in nodes.move",

@@ -218,7 +218,7 @@ func TestClusterSlotsIsAlwaysComplete(t *testing.T) {
 func TestNodeScopeCountsEachKeyOnce(t *testing.T) {
 	inCluster(t, func(w *world) {
 		w.parts = 3
-		w.tune = func(c *config.Config) { c.Routing, c.RedirectScan = config.RoutingRedirect, config.ScanNode }
+		redirecting(w)
 	}, func(w *world) []func() error {
 		return []func() error{sleep(30 * time.Second), func() error {
 			return w.with(0, func(c workload.Conn) error {

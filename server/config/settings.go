@@ -468,7 +468,7 @@ var settings = []Setting{
 		field: func(c *Config) any { return (*string)(&c.Routing) },
 	},
 	{
-		Name: "redirect-scan", Type: Enum, Default: "cluster", Group: GroupCluster, Scope: Node, Change: Restart,
+		Name: "redirect-scan", Type: Enum, Default: "node", Group: GroupCluster, Scope: Node, Change: Restart,
 		Values: []string{"cluster", "node"},
 		Effect: "Scope of SCAN, KEYS, DBSIZE and RANDOMKEY with `routing: redirect`. `cluster`: all keys. `node`: only keys in partitions that " +
 			"this node leads, as in Redis Cluster.",

@@ -94,6 +94,9 @@ func (l Streams) String() string {
 
 // StreamNames returns the sorted names of the streams that match a glob pattern.
 func (a *Admin) StreamNames(ctx context.Context, pattern string) (names []string, _ error) {
+	if err := redisconn.RequireForwarding(ctx, a); err != nil {
+		return nil, err
+	}
 	for cursor := ""; cursor != "0"; {
 		var page []string
 		reply := a.Do(ctx, "SCAN", cmp.Or(cursor, "0"), "MATCH", pattern, "TYPE", "stream", "COUNT", 5000)

@@ -37,7 +37,7 @@ func (s *Session) connect(ctx context.Context) (err error) {
 		return err
 	}
 	s.duplex = redisconn.NewDuplex(s.conn)
-	s.conn.Do(ctx, "MILLRACE", "PROXY") // a server that rejects it may redirect commands
+	s.conn.Do(ctx, "MILLRACE", "PROXY") // if it is rejected, see redisconn.RequireForwarding
 	s.Server.discover(ctx, s.conn, s.addr)
 	if s.Server.Database != "" {
 		err = s.conn.Do(ctx, "SELECT", s.Server.Database).Err()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
@@ -125,7 +126,7 @@ func streams(ctx context.Context, c redis.UniversalClient, pattern string) (foun
 	}
 	if cluster, is := c.(*redis.ClusterClient); is {
 		err = cluster.ForEachMaster(ctx, func(ctx context.Context, c *redis.Client) error { return scan(ctx, c) })
-	} else {
+	} else if err = redisconn.RequireForwarding(ctx, c); err == nil {
 		err = scan(ctx, c)
 	}
 	return found, err
