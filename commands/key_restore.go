@@ -52,6 +52,7 @@ var restore = Parsed(Command{
 		dumpForm("RESTORE of a stream of version 0.6.0", feature.ClockStep),
 		dumpForm("RESTORE of a stream of version 0.7.0", feature.KeyedStreams),
 		dumpForm("RESTORE of a stream of version 0.8.0", feature.BoundedSteps),
+		dumpForm("RESTORE of a stream of version 0.9.0", feature.ScheduleDedup),
 	},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
 	k, _ := c.QuietKey(c.DB, c.Args[1])

@@ -1,8 +1,6 @@
 package commands
 
 import (
-	"slices"
-
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -56,11 +54,16 @@ func knowsName(s *keyspace.StreamValue, name string) bool {
 	return known
 }
 
-// findsJob reports whether XQ.JOB finds a job by a name, in any group that may run it. The name itself is pruned later.
-func findsJob(c *Call, s *keyspace.StreamValue, name string) bool {
+// namedJobs returns what XQ.JOB finds by a name, in each group that may run the job. The name itself is pruned later.
+func namedJobs(c *Call, s *keyspace.StreamValue, name string) (found []groups.Job) {
 	query := jobQuery{byName: true, name: []byte(name)}
 	runners, _ := runnersOf(s)
-	return slices.ContainsFunc(runners, func(g *groups.Group) bool { return query.find(c, s, g).State != groups.JobUnknown })
+	for _, g := range runners {
+		if j := query.find(c, s, g); j.State != groups.JobUnknown {
+			found = append(found, j)
+		}
+	}
+	return found
 }
 
 // runnersOf returns the groups that may run a stream's jobs, and whether they are work queues already.

@@ -168,6 +168,9 @@ func orderValue(c *Call, g *groups.Group, cur *streams.Cursor) uint64 {
 		return 0
 	}
 	c.scratch = cur.AppendFields(c.scratch[:0])
+	if c.Level < feature.ClampedPriorities {
+		return g.Policy().StrictValueOf(c.scratch)
+	}
 	return g.Policy().ValueOf(c.scratch)
 }
 

@@ -39,6 +39,7 @@ func runXDel(c *Call) error {
 	if c.Applying {
 		for _, a := range c.Args[2:] {
 			if id, _ := streams.ParseID(a, 0); deleteFromStream(c, s, id) {
+				freeNameOfDeleted(c, s, id)
 				removed++
 			}
 		}

@@ -67,6 +67,7 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 			s.GroupForWrite([]byte(name)).Abort(id, c.Now)
 		}
 		if len(queues) > 0 {
+			freeNameOfJob(c, s, id)
 			deleted = !s.Lost(id, streams.PackIDs) && deleteFromStream(c, s, id) || deleted
 			c.SignalKey(k, c.Args[1]) // the job may have held back others
 		}

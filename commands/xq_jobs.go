@@ -20,7 +20,7 @@ var xqJobs = Parsed(Command{
 	Name: "xq.jobs", Syntax: "XQ.JOBS key group [state [COUNT count] [CURSOR cursor]]",
 	Summary: "Returns the jobs of a work queue that are in one state, or the number of jobs in each state.",
 	Differences: "With a state, it returns the cursor of the next page, or `0` after the last, and the jobs. Each has the fields of XQ.JOB, the `name` " +
-		"of a schedule, and the `cursor` that continues after it. `COUNT` defaults to 100. See [listing jobs](jobs.md#listing-and-counting-jobs).",
+		"of a schedule, and the `cursor` that continues after it. `COUNT` defaults to 100. Without HISTORY, the counts of finished jobs are null. See [listing jobs](jobs.md#listing-and-counting-jobs).",
 	Since: "0.7.0", Group: "queue",
 	Complexity: "O(M log N) with M the number of jobs returned. Without a state, O(P) with P the number of pending entries.",
 	Level:      feature.JobLists,
@@ -134,9 +134,20 @@ func appendJobCounts(c *Call, s *keyspace.StreamValue, jobs groups.JobLister) er
 	counts[groups.JobScheduled] = int64(s.Scheduled().Len())
 	c.Out = wire.AppendMap(c.Out, c.Proto, len(listedStates))
 	for _, state := range listedStates {
-		appendIntField(c, state.String(), counts[state])
+		if isUnrecorded(c, jobs.Group, state) {
+			c.Out = wire.AppendNull(wire.AppendBulkString(c.Out, state.String()), c.Proto)
+		} else {
+			appendIntField(c, state.String(), counts[state])
+		}
 	}
 	return nil
+}
+
+// isUnrecorded reports whether a state has no count. The level applies outside scripts too, because
+// a node of 0.8.0 would add up the nulls of a topic's shards.
+func isUnrecorded(c *Call, g *groups.Group, state groups.JobState) bool {
+	finished := state == groups.JobDone || state == groups.JobDead || state == groups.JobCancelled
+	return finished && g.Policy().History == 0 && c.Level >= feature.UnrecordedCounts
 }
 
 // jobsPage builds the list in a reply.

@@ -14,28 +14,32 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XQ.SCHEDULE key name [NX] [ONCE] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
+// XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [AFTER id]] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
 var xqSchedule = ParsedAt(Command{
 	Name: "xq.schedule",
-	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds]> " +
+	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [AFTER id]] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds]> " +
 		"[EVERY milliseconds [KEEPDUE]] * field value [field value ...]",
 	Summary: "Schedules an entry to be added to a stream, once or repeatedly. Creates the key if it doesn't exist.",
 	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. It keeps its due " +
 		"time if the `CRON` rule and zone are unchanged, or with `KEEPDUE` if the interval is. `EVERY` must be at least 1000. " +
-		"`ONCE` is like `NX`, but also returns 0 while [the name finds the job](jobs.md#scheduled-jobs) that it has added. It excludes `CRON` and `EVERY`. " +
+		"`ONCE` is like `NX`, but also returns 0 while [the name finds the job](jobs.md#scheduled-jobs) that it has added. " +
+		"`DEDUP` is like `NX`, but also returns 0 [within the deduplication window](jobs.md#repeated-schedules) after the job was added. Both exclude `CRON` and `EVERY`. " +
 		"See [cron schedules](queues.md#cron-schedules).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries.",
 	Level:   2,
-	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}},
+	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP` and `AFTER` options."}},
 	Forms: []Form{
 		{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions},
 		{Name: "XQ.SCHEDULE with ONCE", Level: feature.ScheduleOnce, Is: hasOnce, KeepsLevel: true},
+		{Name: "XQ.SCHEDULE with DEDUP", Level: feature.ScheduleDedup, Is: hasDedup, KeepsLevel: true},
 	},
 	FormerCheck: checkFormerSchedule,
 	Arguments: []Argument{
 		KeyArgument, {Name: "name", Type: "string"},
 		{Name: "nx", Type: "pure-token", Token: "NX", Optional: true},
 		{Name: "once", Type: "pure-token", Token: "ONCE", Optional: true, Since: "0.8.0"},
+		{Name: "dedup", Type: "pure-token", Token: "DEDUP", Optional: true, Since: "0.9.0"},
+		{Name: "predecessor", Type: "string", Token: "AFTER", Optional: true, Since: "0.9.0"},
 		{Name: "time", Type: "oneof", Args: []Argument{
 			{Name: "delay", Type: "integer", Token: "IN"}, {Name: "unix-time-milliseconds", Type: "unix-time", Token: "AT"},
 			{Name: "cron", Type: "block", Since: "0.5.0", Args: []Argument{
@@ -71,9 +75,10 @@ var errCronInScript = errors.New("ERR CRON is not allowed in scripts, because no
 type scheduleOptions struct {
 	scheduled.Entry
 	onlyNew, keepDue bool
-	once             bool   // implies onlyNew
-	from             int64  // 0 without FROM
-	resolved         []byte // the value of resolvedOption, or nil
+	once             bool       // implies onlyNew
+	after            streams.ID // the job whose handler schedules its successor; zero without AFTER
+	from             int64      // 0 without FROM
+	resolved         []byte     // the value of resolvedOption, or nil
 }
 
 // hasCronOptions reports whether XQ.SCHEDULE has an option that needs feature.Cron.
@@ -92,7 +97,14 @@ func hasCronOptions(args [][]byte) bool {
 // hasOnce reports whether XQ.SCHEDULE has the option that needs feature.ScheduleOnce.
 func hasOnce(args [][]byte) bool {
 	end := FindWord(args, 3, "*")
-	return end >= 0 && FindWord(args[:end], 3, "once") >= 0 && readScheduleOptions(&optionReader{args: args[3:end]}, 0, true).once
+	return end >= 0 && FindWord(args[:end], 3, "once") >= 0 && readScheduleOptions(&optionReader{args: args[3:end]}, 0, feature.Newest).once
+}
+
+// hasDedup reports whether XQ.SCHEDULE has an option that needs feature.ScheduleDedup.
+func hasDedup(args [][]byte) bool {
+	r := optionReader{args: args[3:max(FindWord(args, 3, "*"), 3)]}
+	readScheduleOptions(&r, 0, feature.Newest)
+	return r.has("dedup") || r.has("after")
 }
 
 // checkFormerSchedule implements Command.FormerCheck.
@@ -101,24 +113,26 @@ func checkFormerSchedule(c *Call, args [][]byte) (err error) {
 	case c.BelowLevel(feature.Cron) && hasCronOptions(args):
 		return ErrSyntax
 	case c.BelowLevel(feature.ScheduleOnce) && hasOnce(args):
-		_, err = parseScheduleAs(args, 0, false)
+		_, err = parseScheduleAs(args, 0, feature.ScheduleOnce-1)
+	case c.BelowLevel(feature.ScheduleDedup) && hasDedup(args):
+		_, err = parseScheduleAs(args, 0, feature.ScheduleDedup-1)
 	}
 	return err
 }
 
 // parseSchedule parses the arguments, and copies them into the entry. It does not evaluate a cron rule.
 func parseSchedule(args [][]byte, now int64) (scheduleOptions, error) {
-	return parseScheduleAs(args, now, true)
+	return parseScheduleAs(args, now, feature.Newest)
 }
 
-// parseScheduleAs parses the arguments as a version with or without ONCE does.
-func parseScheduleAs(args [][]byte, now int64, knowsOnce bool) (scheduleOptions, error) {
+// parseScheduleAs parses the arguments as the release of a feature level does.
+func parseScheduleAs(args [][]byte, now int64, level uint32) (scheduleOptions, error) {
 	end := FindWord(args, 3, "*")
 	if end < 0 {
 		return scheduleOptions{}, ErrSyntax
 	}
 	r := optionReader{args: args[3:end]}
-	o := readScheduleOptions(&r, now, knowsOnce)
+	o := readScheduleOptions(&r, now, level)
 	if hasCronOptions(args) {
 		if err := checkCronOptions(&r); err != nil {
 			return o, err
@@ -134,6 +148,14 @@ func parseScheduleAs(args [][]byte, now int64, knowsOnce bool) (scheduleOptions,
 	if o.once && (o.Cron != nil || o.Every != 0) {
 		return o, errors.New("ERR ONCE cannot be combined with CRON or EVERY")
 	}
+	switch {
+	case r.has("after") && !o.Dedup:
+		return o, ErrSyntax
+	case o.Dedup && (o.Cron != nil || o.Every != 0):
+		return o, errors.New("ERR DEDUP cannot be combined with CRON or EVERY")
+	case o.Dedup && len(args[2]) == 0:
+		return o, errors.New("ERR DEDUP requires a name that is not empty")
+	}
 	if tooLarge(fields) {
 		return o, errTooLarge
 	}
@@ -144,15 +166,22 @@ func parseScheduleAs(args [][]byte, now int64, knowsOnce bool) (scheduleOptions,
 	return o, nil
 }
 
-func readScheduleOptions(r *optionReader, now int64, knowsOnce bool) (o scheduleOptions) {
+func readScheduleOptions(r *optionReader, now int64, level uint32) (o scheduleOptions) {
 	zone := "UTC"
 	for r.next() {
 		switch {
 		case r.is("nx"):
 			o.onlyNew = true
-		case knowsOnce && r.is("once"):
+		case level >= feature.ScheduleOnce && r.is("once"):
 			o.once = true
 			o.onlyNew = true
+		case level >= feature.ScheduleDedup && r.is("dedup"):
+			o.Dedup = true
+			o.onlyNew = true
+		case level >= feature.ScheduleDedup && r.is("after"):
+			var err error
+			o.after, err = parseID(r.text())
+			r.invalid = r.invalid || err != nil
 		case r.is("in"):
 			o.At = r.number(0, math.MaxInt64/2) + now
 		case r.is("at"):
@@ -272,7 +301,7 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 		if old == nil || o.Every == 0 && o.Cron == nil {
 			forgetName(s, o.Name)
 		}
-		s.Schedule(o.replacing(old, c.Now))
+		o.store(c, k, s, old)
 		c.DB.Touch(k)
 	}
 	n := int64(1)
@@ -283,12 +312,28 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 	return nil
 }
 
-// isRepeated reports whether NX or ONCE keeps the entry from being scheduled.
+// store schedules the entry in place of old, which may be nil. With DEDUP, it adds an entry that is due
+// at once: clients send that instead of XADD, and rely on its order.
+func (o *scheduleOptions) store(c *Call, k *keyspace.Key, s *keyspace.StreamValue, old *scheduled.Entry) {
+	if o.Dedup {
+		freeName(c, s, o.Name)
+		if id, err := (addID{}).next(s, c.Now); o.At <= c.Now && err == nil {
+			addOccurrence(c, c.Args[1], k, s, &o.Entry, id)
+			return
+		}
+	}
+	s.Schedule(o.replacing(old, c.Now))
+}
+
+// isRepeated reports whether NX, ONCE or DEDUP keeps the entry from being scheduled.
 func (o *scheduleOptions) isRepeated(c *Call, s *keyspace.StreamValue) bool {
 	if o.onlyNew && s.Scheduled().Get(o.Name) != nil {
 		return true
 	}
-	return o.once && findsJob(c, s, o.Name)
+	if o.Dedup {
+		return o.isDuplicate(c, s)
+	}
+	return o.once && namedJobs(c, s, o.Name) != nil
 }
 
 // keepsDueOf reports whether the entry inherits the due time of old, which may be nil.

@@ -46,6 +46,14 @@ func (n *JobNames) Get(name string) (id streams.ID, ok bool) {
 // Has reports whether a job has a name.
 func (n *JobNames) Has(id streams.ID) bool { return n.byName != nil && n.byID.get(id).hasText }
 
+// Of returns the name of a job.
+func (n *JobNames) Of(id streams.ID) (name string, ok bool) {
+	if !n.Has(id) {
+		return "", false
+	}
+	return n.byID.get(id).text, true
+}
+
 // Set moves a name to a job, and returns the size of its record.
 func (n *JobNames) Set(name string, id streams.ID) (size int64) {
 	n.delete(id) // XSETID lets a stream repeat an ID

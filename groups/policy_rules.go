@@ -1,7 +1,9 @@
 package groups
 
 import (
+	"bytes"
 	"hash/fnv"
+	"math"
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/state/filter"
@@ -35,17 +37,25 @@ func (p *Policy) SortsLike(o *Policy) bool {
 // ValueOf identifies the sub-queue of an entry, which is a list of alternating names and values. It returns the priority or a hash of
 // the field, or 0 if there is none. After a hash collision, two values share a sub-queue.
 func (p *Policy) ValueOf(entry [][]byte) uint64 {
-	value, _ := p.valueOf(entry)
+	value, _ := p.valueOf(entry, false)
+	return value
+}
+
+// StrictValueOf is ValueOf as with Step.StrictPriorities.
+func (p *Policy) StrictValueOf(entry [][]byte) uint64 {
+	value, _ := p.valueOf(entry, true)
 	return value
 }
 
 // valueOf also returns the number of bytes that it has hashed.
-func (p *Policy) valueOf(entry [][]byte) (value uint64, size int) {
+func (p *Policy) valueOf(entry [][]byte, strict bool) (value uint64, size int) {
 	field, sorts := p.SortedBy()
 	text, ok := filter.Value(entry, field)
 	switch {
 	case !sorts || !ok:
 		return 0, 0
+	case p.Prioritized && !strict:
+		return parsePriority(text), len(text)
 	case p.Prioritized:
 		priority, err := strconv.ParseUint(string(text), 10, 8)
 		if err != nil {
@@ -56,6 +66,15 @@ func (p *Policy) valueOf(entry [][]byte) (value uint64, size int) {
 	h := fnv.New64a()
 	h.Write(text)
 	return max(h.Sum64()>>1, 1), len(text)
+}
+
+// parsePriority rounds a number down, and clamps it to the range of priorities. Other text is 0.
+func parsePriority(text []byte) uint64 {
+	n, _ := strconv.ParseFloat(string(bytes.TrimSpace(text)), 64) // 0 if invalid, infinite if too large
+	if math.IsNaN(n) {
+		return 0
+	}
+	return uint64(min(max(n, 0), maxPriority))
 }
 
 // validRules reports whether the delivery rules of a decoded policy can work together.

@@ -43,6 +43,8 @@ type Step struct {
 	DropsAborted bool
 	// DropsDeleted is for pending entries that were deleted before RequeueUndelivered reaches them.
 	DropsDeleted bool
+	// StrictPriorities gives priority 0 to all but the integers from 0 to 255, as release 0.8.0 does.
+	StrictPriorities bool
 	// MaxValues is the number of deliverable values at which ORDERBY stops looking ahead, or 0 for no limit.
 	MaxValues int
 	// MaxBacklog is 0 unless memory is scarce. A group with more unsorted entries then looks ahead by only

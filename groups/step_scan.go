@@ -183,7 +183,7 @@ func (st *Step) sort(at *streams.Cursor, run *skippedRun) {
 	if st.isPending(id) {
 		return
 	}
-	value, size := st.g.Policy().valueOf(st.fields)
+	value, size := st.g.Policy().valueOf(st.fields, st.StrictPriorities)
 	st.Budget -= costRow + size/bytesFromDisk
 	st.r.ahead.queued.insert(&row{id.Ms, id.Seq, value})
 	if s := st.g.subs; s != nil {
@@ -238,7 +238,7 @@ func (st *Step) reindex() {
 	if at := st.findReadable(p.ID); at != nil && (st.r.upgraded || !st.g.policy.Ordered) {
 		_, cost := st.examine(at)
 		st.Budget -= cost
-		value = st.g.policy.ValueOf(st.fields)
+		value, _ = st.g.policy.valueOf(st.fields, st.StrictPriorities)
 	}
 	s.inserted(p, value, noDelivery)
 }

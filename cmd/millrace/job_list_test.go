@@ -16,7 +16,7 @@ func TestJobListShowsNoZeroForWhatIsNotRecorded(t *testing.T) {
 		{"", 0, "job list q dead", letters},
 		{"", 0, "job list q done", "Finished jobs are not recorded"},
 		{"", 0, "job list q parked", "No jobs are parked."},
-		{"", 0, "job list q --json", `"dead": 0, "done": 0`},
+		{"", 0, "job list q --json", `"counts": { "parked": 0,`},
 		{"", 0, "job list q --json", `"history": false`},
 		{"ACL SETUSER ann on nopass ~q +xq.jobs", 0, "job list q -g g --user ann", "done - dead - cancelled - No finished jobs are recorded"},
 		{"XQ.ALTER q GROUP g HISTORY 600000", 0, "job list q dead", "No dead jobs are recorded. " + letters},

@@ -30,6 +30,10 @@ func (q *jobQueue) checkLists() {
 			delete(want, id)
 		}
 		q.require(len(want) == 0, "the list of %s lacks %v", state, want)
+		if counts[state] == nil { // the queue has no history
+			q.require(slices.Contains([]string{"done", "dead", "cancelled"}, state), "the counts are %v", counts)
+			continue
+		}
 		excess := counts[state].(int64) - int64(len(list))
 		filters := state == "waiting" && slices.ContainsFunc(q.jobs, q.rules.skips)
 		q.require(excess == 0 || excess > 0 && filters, "%d jobs are %s, but the counts are %v", len(list), state, counts)

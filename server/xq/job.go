@@ -84,12 +84,14 @@ func (c Client) Jobs(stream, group, state, cursor string, count int) (jobs []xqr
 	return xqreply.JobsOf(c.Do("XQ.JOBS", stream, group, state, "COUNT", count, "CURSOR", cmp.Or(cursor, "0")))
 }
 
-// JobCounts returns the number of jobs in each state.
+// JobCounts returns the number of jobs in each state that the queue records.
 func (c Client) JobCounts(stream, group string) (map[string]int64, error) {
 	reply, err := c.Do("XQ.JOBS", stream, group).Result()
 	fields, counts := redisconn.FieldsOf(reply), map[string]int64{}
 	for _, state := range xqreply.ListedStates() {
-		counts[state] = fields.Int(state)
+		if fields[state] != nil {
+			counts[state] = fields.Int(state)
+		}
 	}
 	return counts, err
 }

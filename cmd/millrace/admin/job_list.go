@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"maps"
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -21,7 +22,7 @@ type JobList struct {
 	State     string           `json:"state"` // empty if only the counts were requested
 	Jobs      []ListedJob      `json:"jobs"`
 	Truncated bool             `json:"truncated"`
-	// History is false if the group does not record finished jobs, so that their counts are always 0.
+	// History is false if the group does not record finished jobs, so that Counts lacks them.
 	// It is nil if the user may not read the group's settings.
 	History *bool `json:"history"`
 
@@ -106,6 +107,9 @@ func (a *Admin) ListJobs(ctx context.Context, stream, group, state string, limit
 	}
 	finished, err := a.XQ(ctx).FinishedJobs(stream, group)
 	l.History, l.mayHaveDeadLetters = finished.History, finished.History == nil || finished.Dead > 0
+	if l.History != nil && !*l.History { // below level 9, the server reports zeros
+		maps.DeleteFunc(l.Counts, func(state string, _ int64) bool { return needsRecord(state) })
+	}
 	for cursor := ""; err == nil && state != "" && !l.Truncated; {
 		var page []xqreply.Job
 		page, cursor, err = a.XQ(ctx).Jobs(stream, group, state, cursor, min(limit-len(l.Jobs), pageOfJobs)+1)

@@ -120,9 +120,12 @@ const (
 	ExactWaiting     = 8 // XQ.JOBS counts the waiting jobs exactly as soon as a FILTER is removed.
 	IpairsIndexFirst = 8 // In a script, the iterator of ipairs reports a wrong index before a wrong table.
 
-	HeldJobs       = 9 // Retention keeps the unfinished jobs of work queues, and with UNIQUEBY of all groups.
-	DeferredTrims  = 9 // A stream with many groups leaves the trims that depend on them to maintenance.
-	KeptSafeguards = 9 // An XQ.SET that names other settings keeps ACKED, ORDERBY and EXCLUSIVE.
-	FalseAndNull   = 9 // A false value marks no tombstone, and an empty or null value is no key.
-	OrderedByKey   = 9 // A work queue on a compacted stream is ordered by the COMPACTBY field.
+	HeldJobs          = 9 // Retention keeps the unfinished jobs of work queues, and with UNIQUEBY of all groups.
+	DeferredTrims     = 9 // A stream with many groups leaves the trims that depend on them to maintenance.
+	KeptSafeguards    = 9 // An XQ.SET that names other settings keeps ACKED, ORDERBY and EXCLUSIVE.
+	FalseAndNull      = 9 // A false value marks no tombstone, and an empty or null value is no key.
+	OrderedByKey      = 9 // A work queue on a compacted stream is ordered by the COMPACTBY field.
+	ScheduleDedup     = 9 // XQ.SCHEDULE has DEDUP and AFTER.
+	ClampedPriorities = 9 // PRIORITYBY reads decimals, and clamps a number that is out of range.
+	UnrecordedCounts  = 9 // Without HISTORY, XQ.JOBS reports null for the counts of finished jobs.
 )

@@ -14,7 +14,7 @@
 //  1. The records of a producer are ordered by sequence number, which is unique within a Producers. Only the order is replicated, not
 //     the numbers.
 //  2. A record is live if byIID has a row with its iid's hash and its sequence number, and dead otherwise. A record dies when its
-//     producer records the same iid again, which happens only after the record has expired. So the last record of a queue is live.
+//     producer records the same iid again. So the last record of a queue is live.
 //  3. Every producer has at least one record, and at most MaxSize live records.
 //  4. byAge has a row for every producer, with the time of its first record, dead or live.
 //  5. Bytes written to a block's buffer never change, and a sealed block is immutable. A producer whose token differs from that of its

@@ -171,7 +171,7 @@ func (p *Producers) Each(now int64, fn func(pid, iid []byte, id streams.ID)) {
 // Record is like RecordAt, with the retention period counted from the timestamp in the entry's ID.
 func (p *Producers) Record(pair Pair, id streams.ID) { p.RecordAt(pair, id, id.Ms) }
 
-// RecordAt records the entry ID for a producer ID and idempotent ID that Find does not find. The record expires after Limits.Duration,
+// RecordAt records the entry ID for a producer ID and idempotent ID, in place of any earlier one. The record expires after Limits.Duration,
 // counted from the time then (Unix ms) or from the timestamp in the ID, whichever is earlier. A producer with more than MaxSize
 // idempotent IDs loses its oldest. The bytes of the pair are copied.
 func (p *Producers) RecordAt(pair Pair, id streams.ID, then uint64) {

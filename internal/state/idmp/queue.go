@@ -7,8 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
-// push appends a record to the producer's queue. It supersedes an expired record with the same idempotent ID, if that is still
-// present.
+// push appends a record to the producer's queue. It supersedes a record with the same idempotent ID.
 func (t *tracked) push(p *producer, pair Pair, r record) {
 	if old, ok := t.locate(p, pair); ok {
 		t.markDead(p, row{p.hash(pair), old.seq})

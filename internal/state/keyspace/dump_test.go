@@ -136,6 +136,14 @@ func FuzzParseDump(f *testing.F) {
 	})
 }
 
+func TestDumpOfAScheduleWithDedupHasVersion9(t *testing.T) {
+	d := keyOf(goldenDedup(), "jobs").AppendDump(nil)
+	v, err := keyspace.ParseDump(d)
+	if err != nil || d[2] != 9 || !v.Stream().Scheduled().First().Dedup {
+		t.Errorf("dump %q: %v", d, err)
+	}
+}
+
 // Snapshots and dumps preserve the form of a string.
 func TestFormIsKept(t *testing.T) {
 	st := keyspace.New(1)

@@ -120,6 +120,12 @@ func goldenCron() *keyspace.State {
 	return st
 }
 
+func goldenDedup() *keyspace.State {
+	st := keyspace.New(1)
+	st.DB(0).PutStream(b("jobs")).Schedule(&scheduled.Entry{Name: "a", At: 70, Fields: [][]byte{b("task"), b("report")}, Dedup: true})
+	return st
+}
+
 func goldenNames() *keyspace.State {
 	st := keyspace.New(1)
 	s := st.DB(0).PutStream(b("jobs"))
@@ -159,7 +165,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions are kept, because every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-8.golden": goldenBroadcast(), "snapshot-scarce.golden": goldenScarce(), "snapshot-trimmed.golden": goldenTrimmed(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-names.golden": goldenNames(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-8.golden": goldenBroadcast(), "snapshot-scarce.golden": goldenScarce(), "snapshot-trimmed.golden": goldenTrimmed(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-names.golden": goldenNames(), "snapshot-dedup.golden": goldenDedup(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))

@@ -12,6 +12,9 @@ import (
 // ErrCorrupt is returned by AddBlock for input that ForEachBlock cannot have produced.
 var ErrCorrupt = errors.New("corrupt scheduled entry")
 
+// dedupMark ends the block of an entry with Dedup. No cron rule begins with it.
+const dedupMark = 0
+
 // ForEachBlock calls fn with the snapshot encoding of each entry. fn must not retain the bytes.
 func (en *Entries) ForEachBlock(fn func(block []byte) error) (err error) {
 	var b []byte
@@ -24,6 +27,9 @@ func (en *Entries) ForEachBlock(fn func(block []byte) error) (err error) {
 		}
 		if e.Cron != nil {
 			b = e.Cron.AppendTo(b)
+		}
+		if e.Dedup {
+			b = append(b, dedupMark)
 		}
 		err = fn(b)
 		return err == nil
@@ -42,6 +48,12 @@ func (en *Entries) AddBlock(b []byte) error {
 	n := d.Uvarint()
 	for ; n > 0 && !d.Failed; n-- {
 		e.Fields = append(e.Fields, append([]byte{}, d.Bytes()...))
+	}
+	if len(d.Rest) == 1 && e.Every == 0 {
+		e.Dedup = d.Byte() == dedupMark
+		if !e.Dedup {
+			return ErrCorrupt
+		}
 	}
 	if len(d.Rest) > 0 && !d.Failed {
 		c := ReadCron(&d)

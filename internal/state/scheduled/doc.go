@@ -10,7 +10,8 @@
 // A snapshot has a block for each entry, by time, then by name. Numbers are varints; s marks signed ones:
 //
 //	length of the name, name, time s, every s, number of fields, then the length and the bytes of each name and value;
-//	then, for a cron entry (feature level 5): length of the rule, rule, length of the zone, zone, since s
+//	then, for a cron entry (feature level 5): length of the rule, rule, length of the zone, zone, since s;
+//	or, for an entry with Dedup (feature level 9): the byte 0
 //
 // The package does no I/O, and uses neither a clock nor random numbers. Packages keyspace and commands import it.
 package scheduled

@@ -14,6 +14,9 @@ type Entry struct {
 	Every  int64
 	Cron   *Cron    // nil unless the entry repeats by a cron rule; Every is then 0
 	Fields [][]byte // alternating names and values
+	// Dedup makes the stream remember the name for its deduplication window, once the entry is added.
+	// Such an entry does not repeat.
+	Dedup bool
 }
 
 // overhead is the memory used by an entry in addition to its strings, including its items in the trees.
@@ -43,6 +46,7 @@ type Entries struct {
 	byTime *trees.Tree[*Entry]
 	bytes  int64
 	crons  int // entries with a Cron
+	dedups int // entries with Dedup
 }
 
 func earlier(a, b *Entry) bool { return a.At < b.At || a.At == b.At && a.Name < b.Name }
@@ -71,6 +75,9 @@ func (en *Entries) Bytes() int64 { return en.bytes }
 // HasCron reports whether any entry has a cron rule.
 func (en *Entries) HasCron() bool { return en.crons > 0 }
 
+// HasDedup reports whether any entry has Dedup.
+func (en *Entries) HasDedup() bool { return en.dedups > 0 }
+
 // Get returns the entry of that name, or nil.
 func (en *Entries) Get(name string) *Entry {
 	if en.byName == nil {
@@ -93,6 +100,9 @@ func (en *Entries) Set(e *Entry) {
 	if e.Cron != nil {
 		en.crons++
 	}
+	if e.Dedup {
+		en.dedups++
+	}
 }
 
 // Remove removes the entry with this name. It returns false if there is none.
@@ -106,6 +116,9 @@ func (en *Entries) Remove(name string) bool {
 	en.bytes -= e.bytes()
 	if e.Cron != nil {
 		en.crons--
+	}
+	if e.Dedup {
+		en.dedups--
 	}
 	return true
 }

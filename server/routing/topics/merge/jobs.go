@@ -13,7 +13,7 @@ func JobCounts(replies []Value, proto wire.Proto) Value {
 	total := replies[0].Record()
 	for _, reply := range replies[1:] {
 		for i, f := range reply.Record() {
-			total[i].Value = Int(total[i].Value.Int() + f.Value.Int())
+			total[i].Value = Sum([]Value{total[i].Value, f.Value})
 		}
 	}
 	return total.Encode(proto)
