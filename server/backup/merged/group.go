@@ -52,27 +52,33 @@ func (t *Topic) GroupsLevel() (level uint32) {
 	return level
 }
 
-func (t *Topic) group(versions topic.GroupVersions, settings topic.GroupSettings) Group {
-	placed := func(s shard) *groups.Group {
-		if max(versions.Created, versions.Moved) > s.Version {
-			return groups.New(settings.Start, 0)
-		}
-		return s.groups[versions.Name]
+// placed returns a group with the position that it has once the shard is up to date.
+func (s shard) placed(versions topic.GroupVersions, settings topic.GroupSettings) *groups.Group {
+	if max(versions.Created, versions.Moved) > s.Version {
+		return groups.New(settings.Start, 0)
 	}
+	return s.groups[versions.Name]
+}
+
+func (t *Topic) group(versions topic.GroupVersions, settings topic.GroupSettings) Group {
 	positions := map[int]position{}
 	for _, s := range t.shards {
-		positions[s.Number] = positionOf(placed(s), s.Stream)
+		positions[s.Number] = positionOf(s.placed(versions, settings), s.Stream)
 	}
 	last := t.deliveredUpTo(func(s shard) streams.ID { return positions[s.Number].last })
 	lag := t.sum(func(s shard) uint64 { return s.CountAfter(last) })
 	undelivered := t.sum(func(s shard) uint64 { return positions[s.Number].undelivered })
 	state := groups.New(last, int64(t.EntriesAdded()-lag))
+	t.addConsumers(state, versions)
+	return Group{versions.Name, settings, state, lag - undelivered}
+}
+
+func (t *Topic) addConsumers(to *groups.Group, versions topic.GroupVersions) {
 	for _, s := range t.shards {
 		if versions.Created <= s.Version {
-			addConsumers(state, s.groups[versions.Name])
+			addConsumers(to, s.groups[versions.Name])
 		}
 	}
-	return Group{versions.Name, settings, state, lag - undelivered}
 }
 
 // deliveredUpTo returns the ID up to which all shards have delivered their entries. The lowest position would be safe too, but one idle

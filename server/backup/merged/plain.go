@@ -1,6 +1,8 @@
 package merged
 
 import (
+	"iter"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -13,7 +15,10 @@ type position struct {
 
 // positionOf returns the position of a group in a stream or a shard. It may read cold entries.
 func positionOf(g *groups.Group, s *streams.Stream) position {
-	at := position{g.LastID(), s.CountAfter(g.LastID()) - deliveredAhead(g, s)}
+	at := position{g.LastID(), s.CountAfter(g.LastID())}
+	for range deliveredAhead(g, s) {
+		at.undelivered--
+	}
 	g.AscendOwner(groups.NoOwner, s.FirstID(), func(p groups.Pending) bool {
 		counted := g.LastID().Less(p.ID) && !g.Rules().Done(p.ID) // after XGROUP SETID
 		if counted || !groups.PassedOver(g, p) || !s.Has(p.ID) {
@@ -28,21 +33,22 @@ func positionOf(g *groups.Group, s *streams.Stream) position {
 	return at
 }
 
-// deliveredAhead counts the entries after the last-delivered ID that sub-queues have delivered or
+// deliveredAhead yields the entries after the last-delivered ID that sub-queues have delivered or
 // made pending.
-func deliveredAhead(g *groups.Group, s *streams.Stream) (n uint64) {
-	last := g.LastID()
-	if !g.Rules().Examined(last) {
-		return 0
-	}
-	from, _ := last.Next()
-	for at := s.Range(from, streams.MaxID); g.Rules().Examined(last) && at.Next(); {
-		last = at.ID()
-		if g.Rules().Done(last) {
-			n++
+func deliveredAhead(g *groups.Group, s *streams.Stream) iter.Seq[streams.ID] {
+	return func(yield func(streams.ID) bool) {
+		last := g.LastID()
+		if !g.Rules().Examined(last) {
+			return
+		}
+		from, _ := last.Next()
+		for at := s.Range(from, streams.MaxID); g.Rules().Examined(last) && at.Next(); {
+			last = at.ID()
+			if g.Rules().Done(last) && !yield(last) {
+				return
+			}
 		}
 	}
-	return n
 }
 
 // entryBefore returns the ID of the last entry before id, or 0-0.

@@ -57,7 +57,6 @@ const (
 	lostSharding
 	lostDeadLetterNames
 	lostDeliveries
-	lostExpiring
 	lostDelays
 	lostShardProducers
 	lostScheduleNames
@@ -89,7 +88,6 @@ func (l Loss) String() string {
 		lostSharding:        "topics, which become plain streams",
 		lostDeadLetterNames: "work queues of topics whose dead-letter stream becomes {name}.dead, because it needs the same hash slot",
 		lostDeliveries:      "entries of topics, acknowledged or not, that a consumer group will deliver again",
-		lostExpiring:        "repeated entries in queues with EXPIRE, which become dead letters instead if they are too old",
 		lostDelays:          "jobs that lose their BACKOFF or DELAY, and can be delivered at once",
 		lostShardProducers:  "idempotent IDs of topics that exceed IDMP-MAXSIZE or occur in several shards",
 		lostScheduleNames:   "scheduled entries of topics that get a suffix such as #2, because shards share their name",

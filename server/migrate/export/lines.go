@@ -78,11 +78,8 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 		}
 	case keyspace.StreamKind:
 		s, _ := k.Stream()
-		plain, of := l.withoutQueues(s), settingsOf(s, l.now)
-		for name, repeated := range plain.repeated {
-			l.countExpiring(of.groups[name], repeated)
-		}
-		l.stream(plain, of, l.entriesOfStream(s))
+		of := settingsOf(s, l.now)
+		l.stream(l.withoutQueues(s, of), of, l.entriesOfStream(s))
 	}
 	_, err := l.to.Write(nil)
 	return err
@@ -91,9 +88,7 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 func (l *lines) topic(t *flatTopic) error {
 	l.ofKey = appendMembers(l.ofKey[:0], member{"db", t.Database}, member{"key", t.Name})
 	of := l.flatSettings(t)
-	for _, g := range t.groups {
-		l.countExpiring(of.groups[g.Name], g.Repeated)
-	}
+	l.placeGroups(t, of)
 	l.stream(t, of, l.entriesOfTopic(t))
 	_, err := l.to.Write(nil)
 	return err

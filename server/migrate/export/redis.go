@@ -37,7 +37,7 @@ func (f *redisFile) library(_, source string) {
 
 func (f *redisFile) key(database int, k *keyspace.Key) error {
 	if s, err := k.Stream(); err == nil {
-		plain := f.withoutQueues(s)
+		plain := f.withoutQueues(s, settings{})
 		f.loseSettings(database, k.Name(), plain, settingsOf(s, f.now))
 		return f.file.Stream(database, []byte(k.Name()), k.Deadline(), f.stream(plain), f.entriesOfStream(s).all)
 	}
@@ -48,6 +48,7 @@ func (f *redisFile) key(database int, k *keyspace.Key) error {
 }
 
 func (f *redisFile) topic(t *flatTopic) error {
+	f.placeGroups(t, settings{})
 	f.loseSettings(t.Database, t.Name, t, settingsIn(t.Config))
 	return f.file.Stream(t.Database, []byte(t.Name), 0, f.stream(t), f.entriesOfTopic(t).all)
 }

@@ -66,7 +66,7 @@ func (f *redisFile) copyProducerIDs(to *rdb.Stream, p *idmp.Producers) {
 }
 
 func (r *Report) loseProducers(s stream) {
-	if s.Producers().IIDs() > 0 {
+	if s.Producers().IIDs() > 0 || s.Scheduled().HasDedup() {
 		r.Losses[lostProducers]++
 	}
 }

@@ -18,6 +18,10 @@ type settings struct {
 	groups    map[string]topic.GroupSettings
 }
 
+func (s settings) isQueue(group string) bool {
+	return slices.Contains(s.groups[group].Policy, "ACKWAIT")
+}
+
 // settingsOf returns the settings of a plain stream.
 func settingsOf(s *keyspace.StreamValue, now int64) settings {
 	out := settings{commands.RetentionArgs(s.Retention()), map[string]topic.GroupSettings{}}
@@ -41,7 +45,7 @@ func (r *Report) loseSettings(database int, key string, s stream, of settings) {
 	hasSettings := len(of.retention) > 0
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		hasSettings = hasSettings || len(of.groups[name].Policy) > 0
-		if slices.Contains(of.groups[name].Policy, "ACKWAIT") {
+		if of.isQueue(name) {
 			r.loseQueue(database, key, name)
 		}
 		if of.groups[name].PausedUntil != 0 {
@@ -52,13 +56,6 @@ func (r *Report) loseSettings(database int, key string, s stream, of settings) {
 	})
 	if hasSettings {
 		r.Losses[lostQueueSettings]++
-	}
-}
-
-// countExpiring counts the entries that a group repeats, if it keeps an EXPIRE setting.
-func (r *Report) countExpiring(g topic.GroupSettings, repeated uint64) {
-	if slices.ContainsFunc(queueopts.Split(g.Policy), func(option []string) bool { return option[0] == "EXPIRE" }) {
-		r.Losses[lostExpiring] += int(repeated)
 	}
 }
 

@@ -13,20 +13,23 @@ import (
 // plainStream is a stream whose work queues are replaced by plain consumer groups.
 type plainStream struct {
 	*keyspace.StreamValue
-	groups   map[string]*groups.Group
-	repeated map[string]uint64 // entries that each group delivers again
+	groups map[string]*groups.Group
 }
 
 func (s *plainStream) EachGroup(fn func(string, *groups.Group) bool) {
 	s.StreamValue.EachGroup(func(name string, _ *groups.Group) bool { return fn(name, s.groups[name]) })
 }
 
-// withoutQueues converts a stream, and counts the entries that its groups deliver again.
-func (r *Report) withoutQueues(s *keyspace.StreamValue) *plainStream {
-	out := &plainStream{s, map[string]*groups.Group{}, map[string]uint64{}}
+// withoutQueues converts a stream, and counts the entries that its groups deliver again. kept has the
+// settings that the file stores.
+func (r *Report) withoutQueues(s *keyspace.StreamValue, kept settings) *plainStream {
+	out := &plainStream{s, map[string]*groups.Group{}}
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		plain, repeated := merged.Plain(g, s.Stream)
-		out.groups[name], out.repeated[name] = plain, repeated
+		if repeated > 0 && kept.isQueue(name) {
+			plain, repeated = merged.Queue(g, s.Stream), 0
+		}
+		out.groups[name] = plain
 		r.Losses[lostLookahead] += int(repeated)
 		return true
 	})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/server/migrate/export"
@@ -25,7 +26,8 @@ func (n *node) run(lines string) (reply string) {
 	return strings.ReplaceAll(reply, "\r\n", " ")
 }
 
-func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
+// Job 2 waits behind job 1, so it is exported as pending without a consumer.
+func TestExportedQueueKeepsItsPendingJobs(t *testing.T) {
 	const read = "XREADGROUP GROUP g c STREAMS jobs >"
 	for _, row := range []struct {
 		name        string
@@ -33,12 +35,12 @@ func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
 		then        string
 		lost, group string
 	}{
-		{"level 3", 3, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
-		{"level 4", 4, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
-		{"level 5", 5, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
-		{"canceled", 6, "XQ.ABORT jobs 1", "", ":1 $17 last-delivered-id"},
-		{"records", 6, "XQ.ALTER jobs GROUP g HISTORY 9000; XQ.ACK jobs g 1 result", "results, errors and progress: 1", ":1 $17"},
-		{"parked", 5, "XNACK jobs g FATAL IDS 1 1", "", ":2 $17 last-delivered-id $3 1-0"},
+		{"level 3", 3, "XACK jobs g 1 3", "", ":2 $17 last-delivered-id $3 4-0 $12 entries-read :4 $3 lag :0"},
+		{"level 4", 4, "XACK jobs g 1 3", "", ":2 $17 last-delivered-id $3 4-0 $12 entries-read :4 $3 lag :0"},
+		{"level 5", 5, "XACK jobs g 1 3", "", ":1 $17 last-delivered-id $3 3-0 $12 entries-read :3 $3 lag :1"},
+		{"canceled", 6, "XQ.ABORT jobs 1", "", ":2 $17 last-delivered-id $3 3-0"},
+		{"records", 6, "XQ.ALTER jobs GROUP g HISTORY 9000; XQ.ACK jobs g 1 result", "results, errors and progress: 1", ":2 $17 last-delivered-id $3 3-0"},
+		{"parked", 5, "XNACK jobs g FATAL IDS 1 1", "", ":3 $17 last-delivered-id $3 3-0"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			from, to := newNodeAt(t, row.level), newNode(t)
@@ -59,17 +61,71 @@ func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
 	}
 }
 
-func TestExportCountsRepeatedAndDelayedJobs(t *testing.T) {
+func TestExportToRedisCountsRepeatedAndDelayedJobs(t *testing.T) {
 	n := newNode(t)
 	n.run(`XADD jobs 1 k a; XADD jobs 2 k a; XADD jobs 3 k b; XADD jobs 4 k c; XGROUP CREATE jobs g 0;
 		XQ.SET jobs GROUP g ACKWAIT 1000 ORDERBY k DEADLETTER 3 {jobs}.dead EXPIRE 9000000000000;
 		XREADGROUP GROUP g c STREAMS jobs >; XACK jobs g 3 4; XQ.NACK jobs g c FAIL IDS 1 1 DELAY 3600000`)
-	w := export.NewWriter(io.Discard, export.Options{Match: "*"}, now)
+	w := export.NewWriter(io.Discard, export.Options{Match: "*", For: rdb.For88}, now)
 	must.OK(t, w.Partition(n.machine.State().View()))
 	must.OK(t, w.Close())
-	want := regexp.MustCompile(`acknowledged.*again: 2\n.*EXPIRE.*dead letters.*: 2\n.*DELAY.*: 1$`)
+	want := regexp.MustCompile(`(?s)acknowledged[^\n]*again: 2\n.*DELAY[^\n]*: 1$`)
 	if lost := strings.Join(w.Lost(), "\n"); !want.MatchString(lost) {
 		t.Errorf("the losses are:\n%s", lost)
+	}
+}
+
+// drain acknowledges the pending jobs, runs the others one at a time, and returns their IDs.
+func (n *node) drain(pending string) (ids []string) {
+	n.run("XACK jobs g " + pending)
+	for {
+		id := regexp.MustCompile(`\d+-0`).FindString(n.run("XREADGROUP GROUP g c COUNT 1 STREAMS jobs >"))
+		if id == "" {
+			return ids
+		}
+		n.run("XACK jobs g " + id)
+		ids = append(ids, id)
+	}
+}
+
+func TestFinishedJobsStayFinishedAfterAnImport(t *testing.T) {
+	const read = "XREADGROUP GROUP g c COUNT 3 STREAMS jobs >"
+	for rules, want := range map[string]string{
+		"ORDERBY k":                      "2-0 3-0",
+		"ORDERBY k BATCH 1 EXCLUSIVE":    "2-0 3-0",
+		"ORDERBY k FILTER wanted yes":    "3-0",
+		"FAIRBY k":                       "2-0 3-0",
+		"FAIRBY k KEYLIMIT 1":            "2-0 3-0",
+		"PRIORITYBY k":                   "2-0 3-0",
+		"PRIORITYBY k FILTER wanted yes": "3-0",
+	} {
+		for _, level := range []uint32{4, feature.Newest} {
+			t.Run(fmt.Sprint(rules, " at level ", level), func(t *testing.T) {
+				from, to := newNodeAt(t, level), newNode(t)
+				from.run(`XADD jobs 1 k 1 wanted yes; XADD jobs 2 k 1 wanted no; XADD jobs 3 k 1 wanted yes; XADD jobs 4 k 2 wanted yes;
+					XADD jobs 5 k 3 wanted yes; XGROUP CREATE jobs g 0; XQ.SET jobs GROUP g ACKWAIT 600000 ` + rules)
+				from.run(read + "; XACK jobs g 4 5")
+				file, _ := from.lines()
+				must.OK(t, to.load(file))
+				got := to.drain("1")
+				if strings.Join(got, " ") != want {
+					t.Errorf("the jobs %v have run, want %s; the export is:\n%s", got, want, file)
+				}
+			})
+		}
+	}
+}
+
+func TestImportedQueueKeepsItsOrder(t *testing.T) {
+	for then, want := range map[string]string{"XACK jobs g 9": "", "XNACK jobs g FAIL IDS 1 1": "1-0 2-0 4-0"} {
+		from, to := newNode(t), newNode(t)
+		from.run(`XADD jobs 1 k a; XADD jobs 2 k a; XADD jobs 3 k b; XADD jobs 4 k a; XGROUP CREATE jobs g 0;
+			XQ.SET jobs GROUP g ACKWAIT 600000 ORDERBY k; XREADGROUP GROUP g c STREAMS jobs >; XACK jobs g 3;` + then)
+		file, _ := from.lines()
+		must.OK(t, to.load(file))
+		if got := strings.Join(to.drain("9"), " "); got != want {
+			t.Errorf("after %s, the jobs %q have run, want %q", then, got, want)
+		}
 	}
 }
 

@@ -34,12 +34,22 @@ func (w *Writer) flatten(t *merged.Topic) *flatTopic {
 	w.Losses[lostSharding]++
 	for _, g := range flat.groups {
 		w.Losses[lostDelays] += t.Delayed(g.Name, w.now)
-		w.Losses[lostDeliveries] += int(g.Repeated)
 		if t.HasRecords(g.Name) {
 			w.Losses[lostRecords]++
 		}
 	}
 	return flat
+}
+
+// placeGroups is withoutQueues for a topic.
+func (r *Report) placeGroups(t *flatTopic, kept settings) {
+	for i, g := range t.groups {
+		if g.Repeated > 0 && kept.isQueue(g.Name) {
+			t.groups[i].State = t.Queue(g.Name)
+		} else {
+			r.Losses[lostDeliveries] += int(g.Repeated)
+		}
+	}
 }
 
 func (w *Writer) producersOf(t *merged.Topic) idmp.Producers {
