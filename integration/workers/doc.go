@@ -40,6 +40,7 @@
 //	sleep         returns after the delay in the field "ms"
 //	cause         fails with the text "boom", caused by an error with the text "root cause"
 //	progress      reports the progress "half", and continues like wait
+//	successor     adds a delayed job named "successor", whose ID is the field "n"
 //	result        returns the field "text", repeated as often as the field "times" says, or once
 //
 // In the mode "add" it reads JSON lines of the type request from standard input, adds each job, and
@@ -59,6 +60,7 @@
 //
 //	echo       returns its data
 //	increment  returns its data, an integer, plus 1
+//	countdown  unless its data is 0, adds a job with 1 less, the ID "countdown", and a delay that may have passed
 //	step       runs its data like the fields of a plain job
 //
 // With telemetry, both modes print "SPAN <send or process> <trace ID>" for each span.

@@ -25,7 +25,14 @@ func typedQueue(b *millrace.Broker, s settings) *jobs.Queue {
 
 func typedWorker(b *millrace.Broker, s settings) *jobs.Runner {
 	retry := messaging.Retry{Attempts: s.MaxAttempts, Min: millis(s.BackoffMs[0]), Max: millis(s.BackoffMs[1])}
-	w := jobs.Worker(typedQueue(b, s),
+	queue, countdown := typedQueue(b, s), jobs.Type[int, int]{Name: "countdown", Retry: retry}
+	w := jobs.Worker(queue,
+		countdown.Handle(func(ctx context.Context, n int) (_ int, err error) {
+			if n > 0 {
+				_, err = countdown.Add(ctx, queue, n-1, jobs.Options{ID: "countdown", Delay: millis(n-2) - 1})
+			}
+			return n, err
+		}),
 		anyJob{Name: "echo", Retry: retry}.Handle(echo),
 		jobs.Type[*big.Int, *big.Int]{Name: "increment", Retry: retry}.Handle(increment),
 		jobs.Type[goJob, *string]{Name: "step", Retry: retry}.Handle(step))

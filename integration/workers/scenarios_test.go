@@ -46,6 +46,7 @@ var scenarios = []scenario{
 	{name: "rejected acknowledgment uses up the attempt", run: rejectedAck, packagesOnly: true, notInGo: "it needs whole ACL categories"},
 	{name: "denied dead-letter queue is named", run: deniedDeadLetters, packagesOnly: true, notInGo: "it needs whole ACL categories"},
 	{name: "add with ID, delay and cron", run: addOptions, quick: true, packagesOnly: true},
+	{name: "repeated add with ID and delay", run: repeatedDelay, packagesOnly: true, notInGo: "only its typed jobs have both"},
 	{name: "failover by URL, leader is killed", failover: &failover{}},
 	{name: "failover by URL, own node is killed", failover: &failover{restart: true}},
 	{name: "failover by Sentinel, master is killed", failover: &failover{sentinel: true}},

@@ -29,6 +29,7 @@ var typedScenarios = []typedScenario{
 	{name: "unique", run: typedUnique, streamOnly: true},
 	{name: "same ID", run: typedIDs},
 	{name: "delay", run: typedDelay},
+	{name: "repeated delay", run: typedRepeatedDelay},
 }
 
 // The gate runs each scenario with each pair of different languages, on one kind of queue and with

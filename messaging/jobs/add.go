@@ -28,12 +28,13 @@ const (
 // Options are the options of one job.
 type Options struct {
 	// ID makes it safe to repeat an Add: the queue drops a job of any type whose ID it has seen within its
-	// deduplication window, by default 100 s. With a Delay, it drops the job while the ID finds another:
-	// until that job has left the history, by default a day after its end, and before Millrace 0.8 until it is due.
+	// deduplication window, by default 100 s. With a Delay, the window begins at the due time, and the
+	// queue also drops the job until the other has left the history, by default a day after its end. Aborting
+	// a delayed job frees its ID, and its handler can add a successor under that ID, with the handler's context.
 	// A recurring job needs an ID, as the name of its schedule. Delayed and recurring jobs share one set of
 	// names, which is separate from the IDs of other jobs.
 	ID    string
-	Delay time.Duration // with Every, the time until the first job
+	Delay time.Duration // negative if it has passed, as from time.Until; with Every, the time until the first job
 
 	// Cron or Every adds the job repeatedly, until Queue.Abort. A program can make the call at each start:
 	// that replaces the data, and keeps the due time unless the rule has changed.
@@ -81,6 +82,8 @@ func (q *Queue) add(ctx context.Context, name string, data any, options []Option
 		}
 		if o.Delay > 0 {
 			e.Delay = max(time.Until(due), time.Millisecond)
+		} else if o.Unique == "" { // only XADD checks Unique
+			e.Delay = o.Delay
 		}
 		id, err = q.broker.AddEntry(ctx, e)
 		_, uncertain := errors.AsType[*messaging.UncertainError](err)
@@ -108,7 +111,7 @@ func (q *Queue) entry(name string, data any, o *Options) (millrace.Entry, error)
 		ID: o.ID, Producer: sharedProducer, Every: o.Every, Cron: o.Cron, Zone: o.TimeZone, Once: true,
 	}
 	if o.ID == "" { // under other producers, so that these IDs do not displace the program's
-		e.ID, e.Producer = rand.Text(), ""
+		e.ID, e.Producer, e.RandomID = rand.Text(), "", true
 	}
 	if o.Key != "" {
 		e.Fields = append(e.Fields, fieldKey, o.Key)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging/jobs"
 	"github.com/millrace-io/millrace/server/nodetest"
@@ -73,6 +74,23 @@ func TestRepeatedAddOfADelayedJobRunsItOnce(t *testing.T) {
 		}
 		s.wantResult(id, "charge")
 	})
+}
+
+func TestDelayedJobWithAnIDNeedsNoLevel9(t *testing.T) {
+	t.Parallel()
+	q := must.Get(jobs.Open("redis://"+nodetest.UpgradedFrom(t, 8).Addr, "jobs"))(t)
+	defer q.Close()
+	for range 2 {
+		must.Get(echo.Add(t.Context(), q, "later", jobs.Options{ID: "a", Delay: time.Hour}))(t)
+		must.Get(echo.Add(t.Context(), q, "passed", jobs.Options{ID: "b", Delay: -time.Hour}))(t)
+	}
+	if counts := must.Get(q.Counts(t.Context()))(t); counts.Scheduled != 1 || counts.Waiting != 1 {
+		t.Errorf("got %+v, want a scheduled and a waiting job", counts)
+	}
+	err := q.Broker().Client().Do(t.Context(), "XQ.SCHEDULE", "jobs", "c", "DEDUP", "IN", 9, "*", "f", "v").Err()
+	if !errcode.IsBelowLevel(err) {
+		t.Errorf("the node has left level 8: %v", err)
+	}
 }
 
 func TestDelayedJobNeedsNoLevel8(t *testing.T) {

@@ -54,13 +54,14 @@ type Broker struct {
 	// Logger receives the warnings about the deprecated fields; default slog.Default.
 	Logger *slog.Logger
 
-	client redis.UniversalClient
-	links  links
-	waits  *waitSlots
-	sharer sharer
-	warned sync.Map                  // see warnOnce
-	slow   atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
-	onceAt atomic.Int64              // the Unix time until which the server is assumed to lack ONCE
+	client  redis.UniversalClient
+	links   links
+	waits   *waitSlots
+	sharer  sharer
+	warned  sync.Map                  // see warnOnce
+	slow    atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
+	dedupAt atomic.Int64              // the Unix time until which the server is assumed to lack DEDUP
+	onceAt  atomic.Int64              // the Unix time until which the server is assumed to lack ONCE
 
 	mu         sync.Mutex
 	server     *capabilities     // nil if not known yet

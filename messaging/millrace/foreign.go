@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Entry is a stream entry without the fields that Publish adds, such as a job for the Node.js and
@@ -20,11 +22,14 @@ type Entry struct {
 	// ID and Producer identify the entry for deduplication; by default the producer is derived from
 	// the ID. With Delay, Every or Cron, ID is the name of the schedule.
 	ID, Producer string
+	// A negative Delay has passed: the entry is added at once, unless it repeats a delayed one.
 	Delay, Every time.Duration
 	Cron, Zone   string
-	// Once makes Millrace 0.8 recognize a repeated call with a Delay for as long as it knows the job,
-	// and not only until the job is due. Until then, the ID cannot name another job.
+	// Once makes Millrace 0.8 recognize a repeated call with a Delay for as long as it knows the job.
+	// Millrace 0.9 also does so within the deduplication window after the due time.
 	Once bool
+	// RandomID means that no later call has this ID, so that the window need not keep it for a Delay.
+	RandomID bool
 }
 
 // AddEntry makes a single attempt to add or schedule an entry, and returns its entry ID or the name of
@@ -50,7 +55,10 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 	key, _ := layout{key: fieldKey}.keyOf(fields)
 	fields = l.withKey(fields, key)
 
-	if when := e.timing(); when != nil {
+	handled, err := b.scheduleDeduplicated(ctx, &e, fields)
+	if handled {
+		id, err = e.ID, b.Failure(err)
+	} else if when := e.timing(); when != nil {
 		id = e.ID
 		err = b.Failure(b.scheduleEntry(ctx, &e, slices.Concat(when, []any{"*"}, fields)))
 	} else {
@@ -61,12 +69,47 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 	case err == nil:
 		return id, nil
 	case e.recurs(): // sending it again is always safe
+	case handled:
+		err = markUncertain(err, max(e.Delay, 0)+b.window())
 	case e.Delay > 0: // NX recognizes it until it is due
 		err = markUncertain(err, e.Delay)
 	default:
 		err = markUncertain(err, b.window())
 	}
 	return "", b.explain(ctx, err, slices.Values([][]any{fields}))
+}
+
+// scheduleDeduplicated runs XQ.SCHEDULE with DEDUP. It returns false if the entry needs no DEDUP, or the server lacks it.
+func (b *Broker) scheduleDeduplicated(ctx context.Context, e *Entry, fields []any) (handled bool, _ error) {
+	if e.Delay == 0 || e.RandomID || e.recurs() || time.Now().Unix() < b.dedupAt.Load() {
+		return false, nil
+	}
+	command := []any{"XQ.SCHEDULE", e.Topic, e.ID, "DEDUP"}
+	if e.Once {
+		command = append(command, "ONCE")
+	}
+	if job := runningJob(ctx, e.Topic); job != "" {
+		command = append(command, "AFTER", job)
+	}
+	err := b.client.Do(ctx, slices.Concat(command, []any{"IN", millis(max(e.Delay, 0)), "*"}, fields)...).Err()
+	if isTooOld(err) {
+		b.dedupAt.Store(time.Now().Add(time.Minute).Unix())
+		return false, nil
+	}
+	return true, err
+}
+
+// runningJob returns the entry ID of the job whose handler has this context, or that millrace consume
+// has started this program for. It returns "" if there is none.
+func runningJob(ctx context.Context, topic string) string {
+	id := messaging.JobID(ctx)
+	if id == "" && os.Getenv("JOB_STREAM") == topic {
+		id = os.Getenv("JOB_ID")
+	}
+	if _, valid := streams.ParseID([]byte(id), 0); !valid {
+		return ""
+	}
+	return id
 }
 
 // scheduleEntry runs XQ.SCHEDULE, with ONCE if the entry allows it and the server has it. Without

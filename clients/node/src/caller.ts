@@ -40,15 +40,19 @@ export class Caller {
     return this.call({ what, timeout, send: ticket => this.connection.send<T>(command, ticket) })
   }
 
-  /** Sends a write with a number of idempotent IDs, and repeats it only while the server has them. */
-  async deduplicated<T>(what: string, ids: number, timeout: number, send: Call<T>['send']): Promise<T> {
+  /**
+   * Sends a write with a number of idempotent IDs, and repeats it only while the server has them.
+   * The window of a delayed job begins when it is `due`.
+   */
+  async deduplicated<T>(what: string, ids: number, timeout: number, send: Call<T>['send'], due = 0): Promise<T> {
     const earlier = this.#ids
     this.#ids += ids
     let forgotten = Infinity
     const resendBefore = async (first: number) => {
       const { duration, size } = await this.window()
-      forgotten = first + duration
-      return this.#ids - earlier > size ? 0 : first + duration * RESEND_SHARE
+      const start = Math.max(first, due)
+      forgotten = start + duration
+      return this.#ids - earlier > size ? 0 : start + duration * RESEND_SHARE
     }
     const { reply } = await this.call({ what, timeout, send, resendBefore })
     if (now() > forgotten) {

@@ -27,6 +27,13 @@ export function checkDuration(name: string, value: number): number {
   return Math.ceil(value)
 }
 
+/** Returns a delay in whole milliseconds, or 0 if it has passed. */
+export function checkDelay(value: number): number {
+  const valid = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  check(valid, 'delay', 'a number of milliseconds', value)
+  return Math.max(Math.ceil(value), 0)
+}
+
 export function checkTimeout(value: number): number {
   check(typeof value === 'number' && value > 0, 'timeout', 'a positive number of milliseconds', value)
   return value

@@ -2,13 +2,14 @@ import { randomUUID } from 'node:crypto'
 import { Bulk } from './bulk.js'
 import { CALL_TIMEOUT, Caller } from './caller.js'
 import { Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
-import { isUnsupported, needingUpgrade } from './errors.js'
+import { isUnsupported, needingUpgrade, UnknownOutcomeError } from './errors.js'
 import { encodeFields } from './fields.js'
 import type { Ticket } from './link.js'
 import { Lookups } from './lookups.js'
-import { check, checkDuration, checkFlag, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
+import { check, checkDelay, checkDuration, checkFlag, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
 import { Preflight, preflights } from './preflight.js'
 import type { Command } from './resp.js'
+import { runningJob } from './running.js'
 import { type Counts, isEntryId, type JobStatus } from './status.js'
 import { Telemetry } from './telemetry.js'
 import { now } from './time.js'
@@ -26,7 +27,11 @@ export interface AddOptions {
    * deduplication window, 100 s by default. With `delay`, `every` or `cron`, it names the schedule.
    */
   id?: string
-  /** Adds the job after this many milliseconds, unless one with this `id` is still waiting. */
+  /**
+   * Adds the job after this many milliseconds, or at once if that is 0 or less. `id` then prevents
+   * duplicates among delayed jobs, until the deduplication window after the due time has ended.
+   * Cancelling the job frees its `id`, and its handler can add a successor with the same `id`.
+   */
   delay?: number
   /**
    * Adds the job at this interval in milliseconds, first after `delay` or else after one interval.
@@ -55,11 +60,19 @@ export interface ResultOptions {
   signal?: AbortSignal
 }
 
+/** A job that does not recur. */
+interface NewJob {
+  id?: string
+  once: boolean
+  delay: number
+  entry: Command
+}
+
 /** The IDMP producer of jobs with a deduplication ID. The Python package uses the same. */
 const SHARED_PRODUCER = 'jobs'
 
-/** For how long a server that has rejected ONCE is assumed to lack it, in milliseconds. */
-const LACKS_ONCE_FOR = 60_000
+/** For how long a server that has rejected ONCE or DEDUP is assumed to lack it, in milliseconds. */
+const LACKS_OPTION_FOR = 60_000
 
 /** Adds jobs to a stream or a topic, and follows them. It connects on first use. */
 export class Queue {
@@ -72,6 +85,7 @@ export class Queue {
   readonly #calls = new Set<Promise<unknown>>()
   #added = 0
   #lacksOnceUntil = 0
+  #lacksDedupUntil = 0
   #closed?: Error
 
   constructor(name: string, options: QueueOptions = {}) {
@@ -167,7 +181,7 @@ export class Queue {
   #add(fields: object, options: AddOptions, trace?: object): Promise<string> {
     checkKeys('add', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout'])
     const id = options.id === undefined ? undefined : checkName('id', options.id)
-    const delay = checkDuration('delay', options.delay ?? 0)
+    const delay = checkDelay(options.delay ?? 0)
     const timeout = checkTimeout(options.timeout ?? CALL_TIMEOUT)
     const rule = recurrence(options)
     if (rule && id) { // without the trace, which would never end
@@ -175,8 +189,37 @@ export class Queue {
       return this.#caller.write(`schedule "${id}"`, command, timeout).then(() => id)
     }
     const entry = encodeFields(fields, trace)
+    const job = { id, once: id === undefined || ONCE in options, delay, entry }
+    if (id !== undefined && options.delay !== undefined && now() >= this.#lacksDedupUntil) {
+      return this.#addDeduplicated(id, job, timeout)
+    }
+    return this.#addWithoutDedup(job, timeout)
+  }
+
+  /** DEDUP detects a repetition also after the due time. It needs level 9. */
+  async #addDeduplicated(name: string, job: NewJob, timeout: number): Promise<string> {
+    const began = now()
+    const due = began + job.delay
+    const after = runningJob(this.name)
+    const conditions = ['DEDUP', ...job.once ? ['ONCE'] : [], ...after ? ['AFTER', after] : []]
+    const send = (ticket: Ticket) => (
+      this.#connection.send(['XQ.SCHEDULE', this.name, name, ...conditions, 'IN', timeLeft(due, job.delay), '*', ...job.entry], ticket)
+    )
+    try {
+      await this.#caller.deduplicated(`delayed job "${name}"`, 1, timeout, send, due)
+      return name
+    } catch (error) {
+      if (error instanceof UnknownOutcomeError || !isUnsupported(error)) {
+        throw error
+      }
+    }
+    this.#lacksDedupUntil = now() + LACKS_OPTION_FOR
+    return this.#addWithoutDedup(job, Math.max(Math.ceil(began + timeout - now()), 1))
+  }
+
+  #addWithoutDedup({ id, once, delay, entry }: NewJob, timeout: number): Promise<string> {
     if (delay > 0) {
-      return this.#addDelayed(id ?? randomUUID(), id === undefined || ONCE in options, delay, entry, timeout)
+      return this.#addDelayed(id ?? randomUUID(), once, delay, entry, timeout)
     }
     const command = this.#xadd(entry, id)
     return this.#caller.deduplicated('the job', 1, timeout, ticket => this.#connection.send(command, ticket)).then(String)
@@ -194,10 +237,9 @@ export class Queue {
   async #addDelayed(name: string, once: boolean, delay: number, entry: Command, timeout: number): Promise<string> {
     const what = `delayed job "${name}"`
     const due = now() + delay
-    const schedule = (condition: string, ticket: Ticket) => {
-      const left = Math.min(Math.max(Math.ceil(due - now()), 0), delay)
-      return this.#connection.send(['XQ.SCHEDULE', this.name, name, condition, 'IN', String(left), '*', ...entry], ticket)
-    }
+    const schedule = (condition: string, ticket: Ticket) => (
+      this.#connection.send(['XQ.SCHEDULE', this.name, name, condition, 'IN', timeLeft(due, delay), '*', ...entry], ticket)
+    )
     const send = async (ticket: Ticket) => {
       if (once && now() >= this.#lacksOnceUntil) {
         try {
@@ -207,7 +249,7 @@ export class Queue {
             throw error
           }
           ticket.sent = false
-          this.#lacksOnceUntil = now() + LACKS_ONCE_FOR
+          this.#lacksOnceUntil = now() + LACKS_OPTION_FOR
         }
       }
       return schedule('NX', ticket)
@@ -283,6 +325,11 @@ export class Queue {
   }
 }
 
+/** Returns what is left of a delay, as the argument of IN. */
+function timeLeft(due: number, delay: number): string {
+  return String(Math.min(Math.max(Math.ceil(due - now()), 0), delay))
+}
+
 /** Returns the words of XQ.SCHEDULE for a recurring job, or undefined for any other. */
 function recurrence({ id, delay, every, cron, timeZone }: AddOptions): string[] | undefined {
   if (cron !== undefined) {
@@ -302,5 +349,5 @@ function recurrence({ id, delay, every, cron, timeZone }: AddOptions): string[] 
     throw new TypeError('every needs an id, which names the schedule')
   }
   check(checkDuration('every', every) >= 1000, 'every', 'at least 1000 milliseconds', every)
-  return ['IN', Math.ceil(delay ?? every), 'EVERY', Math.ceil(every), 'KEEPDUE'].map(String)
+  return ['IN', checkDelay(delay ?? every), 'EVERY', Math.ceil(every), 'KEEPDUE'].map(String)
 }

@@ -4,6 +4,7 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { TimeoutError } from './errors.js'
 import { gate } from './gate.js'
 import type { Job, Lease } from './job.js'
+import { running } from './running.js'
 import type { Telemetry } from './telemetry.js'
 import { within } from './time.js'
 
@@ -51,7 +52,8 @@ export class Runner {
 
   /** The scope keeps what a handler stores with AsyncLocalStorage.enterWith from the next job. */
   #call(job: Job): unknown {
-    return new AsyncResource('millrace.job').runInAsyncScope(this.#options.handler, undefined, job)
+    const { handler } = this.#options
+    return running.run(job.id, () => new AsyncResource('millrace.job').runInAsyncScope(handler, undefined, job))
   }
 
   async #callWithTimeout(lease: Lease): Promise<unknown> {

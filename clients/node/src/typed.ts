@@ -3,7 +3,7 @@ import { CALL_TIMEOUT } from './caller.js'
 import { PermanentError, textOf, toError } from './errors.js'
 import type { Job } from './job.js'
 import { parseExact, stringifyExact } from './json.js'
-import { check, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
+import { check, checkDelay, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
 import { preflights } from './preflight.js'
 import type { AddOptions, Queue, ResultOptions } from './queue.js'
 import { JobFailedError, type JobStatus } from './status.js'
@@ -45,12 +45,15 @@ export class ResultDroppedError extends Error {
 /**
  * Adds a job of a type with `queue.add`, and returns its entry ID, or the name of its schedule.
  * `data` is any JSON value, and can contain bigints. Rejects options that the queue cannot honor.
- * With a `delay`, it adds nothing while `id` finds a job, even one that is due or in the history.
+ * With a `delay`, it also adds nothing while `id` finds a job that is unfinished or in the history.
  */
 export async function addTypedJob(queue: Queue, type: string, data: unknown, options: TypedAddOptions = {}): Promise<string> {
   checkKeys('addTypedJob', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout', 'key', 'unique', 'priority'])
   const { key, unique, priority, ...addOptions } = { ...options, [ONCE]: true }
   const fields = encodeJob(type, data, options)
+  if (unique !== undefined && options.every === undefined && options.cron === undefined) {
+    delete addOptions.delay // it has passed, and only XADD checks unique
+  }
   if (key === undefined && unique === undefined && priority === undefined) {
     return queue.add(fields, addOptions)
   }
@@ -72,7 +75,7 @@ function encodeJob(type: string, data: unknown, { key, unique, priority, delay, 
     fields.key = checkName('key', key)
   }
   if (unique !== undefined) {
-    if (delay && every === undefined) {
+    if (checkDelay(delay ?? 0) > 0 && every === undefined) {
       throw new TypeError('unique cannot have a delay: the server does not check delayed jobs; use id instead')
     }
     fields.unique = `${type} ${checkName('unique', unique)}`

@@ -22,6 +22,9 @@ async function waitForFile(job, signal) {
   }
 }
 
+/** The queue of a worker, to which its handlers add jobs. */
+let ownQueue
+
 async function handle(job) {
   const action = job.fields.do
   print('START', job.id, job.attempt, job.fields.n ?? '')
@@ -33,6 +36,8 @@ async function handle(job) {
     throw new RetryAfter(Number(job.fields.ms))
   } else if (action === 'cause') {
     throw new Error('boom', { cause: new Error('root cause') })
+  } else if (action === 'successor') {
+    await ownQueue.add({ ...job.fields, n: 'successor', do: 'ok' }, { id: job.fields.n, delay: 1 })
   } else if (action === 'sleep') {
     await sleep(Number(job.fields.ms))
   } else if (action === 'progress') {
@@ -55,6 +60,7 @@ async function handle(job) {
 const typedHandlers = {
   echo: data => data,
   increment: data => BigInt(data) + 1n,
+  countdown: n => n > 0 ? addTypedJob(ownQueue, 'countdown', n - 1, { id: 'countdown', delay: n - 2 }) : null,
   step: (fields, job) => handle({ ...job, fields }),
 }
 
@@ -86,6 +92,7 @@ async function work(settings) {
     ackWait: settings.ackWaitMs,
     backoff: settings.backoffMs,
   })
+  ownQueue = new Queue(settings.stream, commonOptions(settings))
   let signals = 0
   for (const signal of ['SIGTERM', 'SIGINT']) {
     process.on(signal, () => worker.close(signals++ ? 0 : settings.drainMs))

@@ -33,15 +33,26 @@ describe('Queue', concurrently, () => {
     await assert.rejects(queue.add({ n: 2 }), UnknownOutcomeError)
   })
 
-  test('deduplicates a job with a delay of 0', async t => {
-    const queue = openQueue(t, 'undelayed')
-    const id = await queue.add({ n: 1 }, { id: 'a', delay: 0 })
-    assert.equal(await queue.add({ n: 1 }, { id: 'a' }), id)
+  test('adds a job with a delay of 0 at once, also on a server without DEDUP', async t => {
+    const url = await startProxy(t, server, [{ command: 'DEDUP', reply: '-ERR syntax error' }])
+    for (const queue of [openQueue(t, 'undelayed'), openQueue(t, 'undelayed-8', { url })]) {
+      const id = await queue.add({ n: 1 }, { id: 'a', delay: 0 })
+      assert.equal(await queue.add({ n: 1 }, { id: 'a', delay: -1 }), id)
+      assert.equal(await send('XLEN', queue.name), 1)
+    }
   })
 
-  test('retries a delayed job before its due time, but not after', async t => {
+  test('retries a delayed job with an ID after its due time', async t => {
+    const due = () => send('XREAD', 'BLOCK', '0', 'STREAMS', 'overdue', '0')
+    const url = await startProxy(t, server, [{ command: 'soon', meanwhile: due }])
+    assert.equal(await openQueue(t, 'overdue', { url }).add({ n: 2 }, { id: 'soon', delay: 1 }), 'soon')
+    assert.deepEqual([await send('XLEN', 'overdue'), await scheduled('overdue')], [1, 0])
+  })
+
+  test('without DEDUP, retries a delayed job before its due time, but not after', async t => {
     const due = () => send('XREAD', 'BLOCK', '0', 'STREAMS', 'delayed', '0')
     const url = await startProxy(t, server, [
+      { command: 'DEDUP', reply: '-ERR syntax error' },
       { command: 'XQ.SCHEDULE' },
       { command: 'soon', meanwhile: due },
       { command: 'XQ.CANCEL' },

@@ -165,7 +165,12 @@ describe('addTypedJob', concurrently, () => {
     await typedResult(queue, await addTypedJob(queue, 'charge', 1, { id: 'order-7', delay: 1 }))
     await addTypedJob(queue, 'charge', 1, { id: 'order-7', delay: history })
     assert.equal((await queue.counts()).scheduled, 0)
-    await queue.add({ n: 1 }, { id: 'order-7', delay: history }) // add itself lets programs reuse a name
+    await queue.add({ n: 1 }, { id: 'order-7', delay: history })
+    assert.equal((await queue.counts()).scheduled, 0)
+    await send('XCFGSET', 'repeated', 'IDMP-DURATION', '99') // ends the window
+    await addTypedJob(queue, 'charge', 1, { id: 'order-7', delay: history })
+    assert.equal((await queue.counts()).scheduled, 0)
+    await queue.add({ n: 1 }, { id: 'order-7', delay: history }) // add itself does not consult the history
     assert.equal((await queue.counts()).scheduled, 1)
   })
 

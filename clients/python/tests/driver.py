@@ -11,6 +11,8 @@ from typing import Any
 
 import millrace
 
+own_queue: millrace.Queue  # of a worker, for the jobs that its handlers add
+
 
 def say(*words):
     os.write(1, (" ".join(map(str, words)) + "\n").encode(errors="replace"))
@@ -28,6 +30,8 @@ def begin(job):
         raise millrace.RetryAfter(int(job.fields["ms"]) / 1000)
     if do == "cause":
         raise RuntimeError("boom") from OSError("root cause")
+    if do == "successor":
+        own_queue.add({**job.fields, "n": "successor", "do": "ok"}, id=job.fields["n"], delay=0.001)
     if do == "progress":
         job.progress("half")
     return do in ("wait", "stubborn", "progress")
@@ -80,6 +84,8 @@ def plain_typed(job: millrace.Job) -> object:
     if typed.type == "step":
         job.fields = typed.data
         return millrace.encode_result(plain(job))
+    if typed.type == "countdown" and typed.data > 0:
+        millrace.add_typed_job(own_queue, "countdown", typed.data - 1, id="countdown", delay=(typed.data - 2) / 1000)
     return millrace.encode_result(typed.data + 1 if typed.type == "increment" else typed.data)
 
 
@@ -123,6 +129,9 @@ def seconds(ms):
 
 
 def work(options):
+    global own_queue
+    connected = connection(options)
+    own_queue = millrace.Queue(options["stream"], **connected)
     backoff = options.get("backoffMs")
     rate = options.get("rate")
     max_age = seconds(options.get("retentionMaxAgeMs"))
@@ -130,7 +139,7 @@ def work(options):
     millrace.Worker(
         options["stream"],
         in_loop if options.get("handler") == "async" else in_thread,
-        **connection(options),
+        **connected,
         concurrency=options.get("concurrency", 1),
         drain=seconds(options.get("drainMs", 25000)),
         on_ready=lambda: say("READY"),

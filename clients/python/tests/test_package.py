@@ -131,7 +131,7 @@ class AddTest(unittest.TestCase):
             ({"n": float("nan")}, {}),
             ({"n": 1}, {"id": ""}),
             ({"n": 1}, {"id": 7}),
-            ({"n": 1}, {"delay": -1}),
+            ({"n": 1}, {"delay": "1"}),
             ({"n": 1}, {"delay": "5"}),
             ({"n": 1}, {"delay": ""}),
             ({"n": 1}, {"cron": "", "id": "a"}),

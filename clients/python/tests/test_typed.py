@@ -151,8 +151,20 @@ class AddTest(Case):
         await add_typed_job_async(self.queue, "charge", 1, id="order-7", delay=3600)
         add_typed_job(queue, "charge", 1, id="order-7", delay=3600)
         self.assertEqual(queue.counts().scheduled, 0)
-        queue.add({"n": 1}, id="order-7", delay=3600)  # add itself lets programs reuse a name
+        queue.add({"n": 1}, id="order-7", delay=3600)
+        self.assertEqual(queue.counts().scheduled, 0)
+        db.execute_command("XCFGSET", self.name, "IDMP-DURATION", 99)  # ends the window
+        add_typed_job(queue, "charge", 1, id="order-7", delay=3600)
+        self.assertEqual(queue.counts().scheduled, 0)
+        queue.add({"n": 1}, id="order-7", delay=3600)  # add itself does not consult the history
         self.assertEqual(queue.counts().scheduled, 1)
+
+    async def test_delayed_job_with_an_id_is_added_on_a_server_without_dedup(self) -> None:
+        proxy = self.proxy(on_request=lambda request: request.replace(b"DEDUP", b"NONE_"))
+        for delay in (3600, 3600, 0, -1):
+            await add_typed_job_async(self.open(url=proxy.url), "mail", 1, id="a", delay=delay)
+        counts = await self.queue.counts()
+        self.assertEqual((counts.scheduled, counts.waiting), (1, 1))
 
     async def test_delayed_job_is_added_on_a_server_without_once(self) -> None:
         proxy = self.proxy(on_request=lambda request: request.replace(b"ONCE", b"NONE"))

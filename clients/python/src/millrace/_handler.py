@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from ._connection import resolve
 from ._failure import Failure, HandlerTimeout, drop_frames, log_failure
 from ._job import Job
+from ._running import running
 from ._telemetry import Operation, Telemetry
 
 GRACE = 5.0  # for cancelled handlers to end, and for their results to be stored
@@ -99,6 +100,7 @@ class Runner:
         assert call.task is not None
         if call.job.cancelled.is_set():
             call.task.cancel()
+        running.set(call.job.id)
         if call.operation:
             call.operation.activate()
         try:
@@ -126,6 +128,7 @@ class Runner:
             del call  # an idle thread must not keep its last job
 
     def _run_plain(self, call: _Call) -> None:
+        running.set(call.job.id)
         if call.operation:
             call.operation.activate()
         try:

@@ -96,6 +96,13 @@ def milliseconds(name: str, duration: Duration) -> int:
     return round(seconds * 1000)
 
 
+def delay_milliseconds(delay: Duration) -> int:
+    """Returns 0 for a delay that has passed."""
+    seconds = delay.total_seconds() if isinstance(delay, timedelta) else delay
+    has_passed = isinstance(seconds, int | float) and -math.inf < seconds < 0
+    return 0 if has_passed else milliseconds("delay", delay)
+
+
 def encode(value: object) -> bytes:
     """Keeps text and bytes as they are, and converts other values to JSON."""
     if isinstance(value, _BINARY):

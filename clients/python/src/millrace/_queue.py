@@ -15,15 +15,16 @@ import redis
 from ._address import DEFAULT_URL, Address, Sentinel
 from ._bulk import Bulk, Fields
 from ._errors import is_unsupported, needs_upgrade
-from ._job import Duration, check, check_name, check_timeout, decode, encode_fields, milliseconds
+from ._job import Duration, check, check_name, check_timeout, decode, delay_milliseconds, encode_fields, milliseconds
 from ._link import BlockingLink, Link, run_blocking
 from ._resp import Command
+from ._running import running_job
 from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeError
 from ._slots import UNLIMITED
 from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
 from ._telemetry import load_telemetry, sending, with_trace
 
-LACKS_ONCE_FOR = 60.0  # seconds for which a server that has rejected ONCE is assumed to lack it
+LACKS_OPTION_FOR = 60.0  # seconds for which a server that has rejected ONCE or DEDUP is assumed to lack it
 
 _once = ContextVar("once", default=False)
 
@@ -58,7 +59,7 @@ def _recurrence(
         raise ValueError("every needs an id, which names the schedule")
     interval = milliseconds("every", every)
     check(interval >= 1000, "every", "at least a second", every)
-    return ["IN", interval if delay is None else milliseconds("delay", delay), "EVERY", interval, "KEEPDUE"]
+    return ["IN", interval if delay is None else delay_milliseconds(delay), "EVERY", interval, "KEEPDUE"]
 
 
 class AsyncQueue:
@@ -87,6 +88,7 @@ class AsyncQueue:
         self._adds_begun = 0
         self._adds_ended = 0
         self._lacks_once_until = -math.inf
+        self._lacks_dedup_until = -math.inf
 
     async def add(
         self,
@@ -106,16 +108,20 @@ class AsyncQueue:
         if recurrence := _recurrence(id, delay, every, cron, time_zone):
             await self._write(["XQ.SCHEDULE", self.name, name, *recurrence, "*", *words], deadline)
             return name
-        delay_ms = 0 if delay is None else milliseconds("delay", delay)
+        delay_ms = 0 if delay is None else delay_milliseconds(delay)
         with sending(self._telemetry, 1) as trace:
             entry: Command = ["*", *with_trace(words, trace)]
+            due = time.monotonic() + delay_ms / 1000
+            if id is not None and delay is not None and await self._add_deduplicated(name, due, entry, deadline):
+                return name
             if delay_ms:
-                once = id is None or _once.get()
-                await self._add_delayed(name, once, time.monotonic() + delay_ms / 1000, entry, deadline)
+                await self._add_delayed(name, id is None or _once.get(), due, entry, deadline)
                 return name
             # Forked processes must not displace each other's IDs.
             producer = f"{self._producer}-{os.getpid()}" if id is None else SHARED_PRODUCER
-            return await self._add_now(["XADD", self.name, "IDMP", producer, name, *entry], deadline)
+            command: Command = ["XADD", self.name, "IDMP", producer, name, *entry]
+            with self._adding() as count_ids:
+                return decode(await self._sender.add(partial(self._link.call, command), deadline, count_ids))
 
     async def add_many(
         self,
@@ -163,15 +169,37 @@ class AsyncQueue:
         self._link.close()
         self._statuses.close()
 
-    async def _add_now(self, command: Command, deadline: float) -> str:
-        ended = self._adds_ended  # every add that overlaps this one can displace its ID
+    @contextmanager
+    def _adding(self) -> Iterator[Callable[[], int]]:
+        """Yields a function that counts the adds that overlap this one. Each can displace its ID."""
+        ended = self._adds_ended
         self._adds_begun += 1
         try:
-            return decode(
-                await self._sender.add(partial(self._link.call, command), deadline, lambda: self._adds_begun - ended)
-            )
+            yield lambda: self._adds_begun - ended
         finally:
             self._adds_ended += 1
+
+    def _schedule(self, name: str, conditions: Command, due: float, entry: Command, limit: float) -> Awaitable[Any]:
+        left = max(0, math.ceil((due - time.monotonic()) * 1000))
+        return self._link.call(["XQ.SCHEDULE", self.name, name, *conditions, "IN", left, *entry], limit)
+
+    async def _add_deduplicated(self, name: str, due: float, entry: Command, deadline: float) -> bool:
+        """DEDUP detects a repetition also after the due time. Returns False if the server is below level 9."""
+        if time.monotonic() < self._lacks_dedup_until:
+            return False
+        conditions: Command = ["DEDUP", "ONCE"] if _once.get() else ["DEDUP"]
+        if after := running_job(self.name):
+            conditions = [*conditions, "AFTER", after]
+        send = partial(self._schedule, name, conditions, due, entry)
+        try:
+            with self._adding() as count_ids:
+                await self._sender.add(send, deadline, count_ids, "XQ.SCHEDULE", due)
+        except redis.ResponseError as error:
+            if not is_unsupported(error):
+                raise
+            self._lacks_dedup_until = time.monotonic() + LACKS_OPTION_FOR
+            return False
+        return True
 
     async def _add_delayed(self, name: str, once: bool, due: float, entry: Command, deadline: float) -> None:
         """NX detects a repetition only until the job is due, because its name is then free again.
@@ -179,19 +207,15 @@ class AsyncQueue:
         ONCE detects it while the server knows the job, so it is for names that programs do not reuse.
         """
 
-        def schedule(condition: str, limit: float) -> Awaitable[Any]:
-            left = max(0, math.ceil((due - time.monotonic()) * 1000))
-            return self._link.call(["XQ.SCHEDULE", self.name, name, condition, "IN", left, *entry], limit)
-
         async def send(limit: float) -> Any:
             if once and time.monotonic() >= self._lacks_once_until:
                 try:
-                    return await schedule("ONCE", limit)
+                    return await self._schedule(name, ["ONCE"], due, entry, limit)
                 except redis.ResponseError as error:
                     if not is_unsupported(error):
                         raise
-                    self._lacks_once_until = time.monotonic() + LACKS_ONCE_FOR
-            return await schedule("NX", limit)
+                    self._lacks_once_until = time.monotonic() + LACKS_OPTION_FOR
+            return await self._schedule(name, ["NX"], due, entry, limit)
 
         async def safe_until(_: float) -> float:
             return due
@@ -249,8 +273,11 @@ class Queue:
     ) -> str:
         """Adds a job, and returns its entry ID or, with delay, every or cron, the name of its schedule.
 
-        A repeated id adds nothing within the stream's deduplication window, or while its delayed job
-        waits. Raises UnknownOutcomeError if retries cannot determine within timeout whether the job was added.
+        A repeated id adds nothing within the stream's deduplication window. Jobs with a delay, even one
+        of 0 or less, have IDs of their own, and their window begins at the due time. Cancelling such a job frees
+        its id, and its handler can add a successor with the same id.
+
+        Raises UnknownOutcomeError if retries cannot determine within timeout whether the job was added.
         """
         return run_blocking(
             self._queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)

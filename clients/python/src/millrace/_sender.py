@@ -90,15 +90,25 @@ class Sender:
                 raise UnknownOutcomeError(f"queue {self.stream!r}: {name} may have taken effect: {error}") from error
             raise
 
-    async def add(self, send: Callable[[float], Awaitable[T]], deadline: float, count_ids: Callable[[], int]) -> T:
-        """Like write, for XADD with IDMP. count_ids returns how many IDs the stream must remember for a retry."""
+    async def add(
+        self,
+        send: Callable[[float], Awaitable[T]],
+        deadline: float,
+        count_ids: Callable[[], int],
+        name: str = "XADD",
+        due: float = -math.inf,
+    ) -> T:
+        """Like write, for IDMP or DEDUP. count_ids returns how many IDs the stream must remember for a retry.
+
+        The window of a delayed job begins when it is due.
+        """
 
         async def safe_until(lost_at: float) -> float:
             window = await self.window(deadline)
             # The last fifth is for a retry that is still on its way.
-            return lost_at + window.seconds * 0.8 if count_ids() <= window.ids else lost_at
+            return max(lost_at, due) + window.seconds * 0.8 if count_ids() <= window.ids else lost_at
 
-        reply, _ = await self.write("XADD", send, deadline, safe_until)
+        reply, _ = await self.write(name, send, deadline, safe_until)
         return reply
 
     async def window(self, deadline: float) -> Window:

@@ -10,7 +10,17 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, NoReturn
 
-from ._job import JSON, Duration, Job, PermanentError, PicklableError, check, check_name, check_timeout, milliseconds
+from ._job import (
+    JSON,
+    Duration,
+    Job,
+    PermanentError,
+    PicklableError,
+    check,
+    check_name,
+    check_timeout,
+    delay_milliseconds,
+)
 from ._link import run_blocking
 from ._preflight import Preflight
 from ._queue import AsyncQueue, Queue, adding_once
@@ -62,11 +72,11 @@ def add_typed_job(
     data is any JSON value. Jobs with the same key run in order, if the workers have order_by="key". Higher
     priorities, from 0 to 255, run first, if they have priority_by="priority". With unique, no job is added while
     another of the same type with that value waits. Raises ValueError for options that the queue cannot honor.
-    With a delay, it adds nothing while id finds a job, even one that is due or in the history.
+    With a delay, it also adds nothing while id finds a job that is unfinished or in the history.
     """
     _reject(queue, AsyncQueue, "add_typed_job_async")
     fields = _encode_job(type, data, key, unique, priority)
-    _check_delay(unique, delay, every)
+    delay = _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = run_blocking(_preflight(queue._queue, fields, timeout))
     with adding_once():
@@ -91,7 +101,7 @@ async def add_typed_job_async(
     """See add_typed_job."""
     _reject(queue, Queue, "add_typed_job")
     fields = _encode_job(type, data, key, unique, priority)
-    _check_delay(unique, delay, every)
+    delay = _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = await _preflight(queue, fields, timeout)
     with adding_once():
@@ -164,10 +174,13 @@ def _encode_job(type: str, data: object, key: str | None, unique: str | None, pr
     return fields
 
 
-def _check_delay(unique: str | None, delay: Duration | None, every: Duration | None) -> None:
-    is_delayed = every is None and delay is not None and milliseconds("delay", delay) > 0
-    if unique is not None and is_delayed:
+def _check_delay(unique: str | None, delay: Duration | None, every: Duration | None) -> Duration | None:
+    """Returns the delay for add. A unique job drops one that has passed, because only XADD checks unique."""
+    if unique is None or every is not None or delay is None:
+        return delay
+    if delay_milliseconds(delay) > 0:
         raise ValueError("unique cannot have a delay: the server does not check delayed jobs; use id instead")
+    return None
 
 
 def _needs_preflight(fields: dict[str, str]) -> bool:
