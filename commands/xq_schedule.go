@@ -102,7 +102,11 @@ func hasOnce(args [][]byte) bool {
 
 // hasDedup reports whether XQ.SCHEDULE has an option that needs feature.ScheduleDedup.
 func hasDedup(args [][]byte) bool {
-	r := optionReader{args: args[3:max(FindWord(args, 3, "*"), 3)]}
+	end := FindWord(args, 3, "*")
+	if end < 0 {
+		return false
+	}
+	r := optionReader{args: args[3:end]}
 	readScheduleOptions(&r, 0, feature.Newest)
 	return r.has("dedup") || r.has("after")
 }
