@@ -56,12 +56,12 @@ func freeNameOfDeleted(c *Call, s *keyspace.StreamValue, id streams.ID) {
 	}
 }
 
-// isDuplicate reports whether DEDUP finds an earlier job. The job of AFTER and a canceled one never count.
+// isDuplicate reports whether DEDUP finds an earlier job. The job of EXCEPT and a canceled one never count.
 func (o *scheduleOptions) isDuplicate(c *Call, s *keyspace.StreamValue) bool {
 	if id, ok := recentJob(c, s, o.Name); ok {
-		return id != o.after
+		return id != o.except
 	}
 	return o.once && slices.ContainsFunc(namedJobs(c, s, o.Name), func(j groups.Job) bool {
-		return j.State != groups.JobCancelled && j.ID != o.after
+		return j.State != groups.JobCancelled && j.ID != o.except
 	})
 }

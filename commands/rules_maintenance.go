@@ -136,7 +136,10 @@ func keepUp(c *Call, s *keyspace.StreamValue) {
 		return
 	}
 	for _, name := range s.RuleIndex().Sorting {
-		step := groups.Step{Stream: s.Stream, Now: c.Now, Budget: groups.StepBudget / 8, MaxValues: maxValuesOf(c, s), MaxBacklog: maxBacklogOf(c)}
+		step := groups.Step{
+			Stream: s.Stream, Now: c.Now, Budget: groups.StepBudget / 8, MaxValues: maxValuesOf(c, s), MaxBacklog: maxBacklogOf(c),
+			StrictPriorities: c.Level < feature.ClampedPriorities,
+		}
 		step.KeepUp(s.GroupForWrite([]byte(name)).Rules())
 	}
 }

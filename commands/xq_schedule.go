@@ -14,10 +14,10 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [AFTER id]] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
+// XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
 var xqSchedule = ParsedAt(Command{
 	Name: "xq.schedule",
-	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [AFTER id]] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds]> " +
+	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds]> " +
 		"[EVERY milliseconds [KEEPDUE]] * field value [field value ...]",
 	Summary: "Schedules an entry to be added to a stream, once or repeatedly. Creates the key if it doesn't exist.",
 	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. It keeps its due " +
@@ -27,7 +27,7 @@ var xqSchedule = ParsedAt(Command{
 		"See [cron schedules](queues.md#cron-schedules).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries.",
 	Level:   2,
-	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP` and `AFTER` options."}},
+	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP` and `EXCEPT` options."}},
 	Forms: []Form{
 		{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions},
 		{Name: "XQ.SCHEDULE with ONCE", Level: feature.ScheduleOnce, Is: hasOnce, KeepsLevel: true},
@@ -39,7 +39,7 @@ var xqSchedule = ParsedAt(Command{
 		{Name: "nx", Type: "pure-token", Token: "NX", Optional: true},
 		{Name: "once", Type: "pure-token", Token: "ONCE", Optional: true, Since: "0.8.0"},
 		{Name: "dedup", Type: "pure-token", Token: "DEDUP", Optional: true, Since: "0.9.0"},
-		{Name: "predecessor", Type: "string", Token: "AFTER", Optional: true, Since: "0.9.0"},
+		{Name: "predecessor", Type: "string", Token: "EXCEPT", Optional: true, Since: "0.9.0"},
 		{Name: "time", Type: "oneof", Args: []Argument{
 			{Name: "delay", Type: "integer", Token: "IN"}, {Name: "unix-time-milliseconds", Type: "unix-time", Token: "AT"},
 			{Name: "cron", Type: "block", Since: "0.5.0", Args: []Argument{
@@ -76,7 +76,7 @@ type scheduleOptions struct {
 	scheduled.Entry
 	onlyNew, keepDue bool
 	once             bool       // implies onlyNew
-	after            streams.ID // the job whose handler schedules its successor; zero without AFTER
+	except           streams.ID // the job whose handler schedules its successor; zero without EXCEPT
 	from             int64      // 0 without FROM
 	resolved         []byte     // the value of resolvedOption, or nil
 }
@@ -108,7 +108,7 @@ func hasDedup(args [][]byte) bool {
 	}
 	r := optionReader{args: args[3:end]}
 	readScheduleOptions(&r, 0, feature.Newest)
-	return r.has("dedup") || r.has("after")
+	return r.has("dedup") || r.has("except")
 }
 
 // checkFormerSchedule implements Command.FormerCheck.
@@ -153,7 +153,7 @@ func parseScheduleAs(args [][]byte, now int64, level uint32) (scheduleOptions, e
 		return o, errors.New("ERR ONCE cannot be combined with CRON or EVERY")
 	}
 	switch {
-	case r.has("after") && !o.Dedup:
+	case r.has("except") && !o.Dedup:
 		return o, ErrSyntax
 	case o.Dedup && (o.Cron != nil || o.Every != 0):
 		return o, errors.New("ERR DEDUP cannot be combined with CRON or EVERY")
@@ -182,9 +182,9 @@ func readScheduleOptions(r *optionReader, now int64, level uint32) (o scheduleOp
 		case level >= feature.ScheduleDedup && r.is("dedup"):
 			o.Dedup = true
 			o.onlyNew = true
-		case level >= feature.ScheduleDedup && r.is("after"):
+		case level >= feature.ScheduleDedup && r.is("except"):
 			var err error
-			o.after, err = parseID(r.text())
+			o.except, err = parseID(r.text())
 			r.invalid = r.invalid || err != nil
 		case r.is("in"):
 			o.At = r.number(0, math.MaxInt64/2) + now

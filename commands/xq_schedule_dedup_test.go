@@ -32,11 +32,11 @@ func TestDedupIgnoresARepeatedScheduleWithinTheWindow(t *testing.T) {
 		"canceled while running":          {queue, read + "\nXQ.ABORT jobs " + id, 0, "ONCE", "1"},
 		"canceled, with a record":         {history, "XQ.ABORT jobs " + id, 0, "ONCE", "1"},
 		"too late to cancel":              {queue, done + "\nXQ.CANCEL jobs a => 0\nXQ.ABORT jobs " + id, 0, "", "0"},
-		"successor":                       {queue, read, 0, "AFTER " + id, "1"},
-		"successor of a long job":         {history, read, window, "ONCE AFTER " + id, "1"},
-		"handler of another job":          {queue, read, 0, "AFTER 9000000000000-0", "0"},
-		"successor, sent again":           {queue, read + "\nXQ.SCHEDULE jobs a DEDUP AFTER " + id + " IN 0 * f v => 1", 0, "AFTER " + id, "0"},
-		"canceled successor":              {queue, read + "\nXQ.SCHEDULE jobs a DEDUP AFTER " + id + " IN 9 * f v\nXQ.CANCEL jobs a => 1", 0, "", "1"},
+		"successor":                       {queue, read, 0, "EXCEPT " + id, "1"},
+		"successor of a long job":         {history, read, window, "ONCE EXCEPT " + id, "1"},
+		"handler of another job":          {queue, read, 0, "EXCEPT 9000000000000-0", "0"},
+		"successor, sent again":           {queue, read + "\nXQ.SCHEDULE jobs a DEDUP EXCEPT " + id + " IN 0 * f v => 1", 0, "EXCEPT " + id, "0"},
+		"canceled successor":              {queue, read + "\nXQ.SCHEDULE jobs a DEDUP EXCEPT " + id + " IN 9 * f v\nXQ.CANCEL jobs a => 1", 0, "", "1"},
 	} {
 		for _, delay := range []string{"0", "200000"} {
 			t.Run(name+"/"+delay, func(t *testing.T) {
@@ -62,8 +62,8 @@ func TestDedupLeavesOtherIDsAlone(t *testing.T) {
 		XADD jobs IDMP jobs a * f v
 		XLEN jobs => 2
 		XQ.SCHEDULE jobs a NX IN 10 * f v => 1
-		XQ.SCHEDULE jobs b AFTER 1-1 IN 10 * f v => syntax error
-		XQ.SCHEDULE jobs b DEDUP AFTER x IN 10 * f v => syntax error
+		XQ.SCHEDULE jobs b EXCEPT 1-1 IN 10 * f v => syntax error
+		XQ.SCHEDULE jobs b DEDUP EXCEPT x IN 10 * f v => syntax error
 		XQ.SCHEDULE jobs b DEDUP IN 10 EVERY 1000 * f v => cannot be combined`)
 }
 
@@ -87,5 +87,13 @@ func TestLevel8HasItsFormerSchedulesPrioritiesAndCounts(t *testing.T) {
 			m.expect(t, `XREADGROUP GROUP g c COUNT 1 STREAMS jobs > => "`+id+`"`)
 		}
 		m.expect(t, "XQ.JOBS jobs g => "+want[2])
+	}
+}
+
+// XADD itself sorts every 256th entry and those before it.
+func TestXAddSortsPrioritiesAsItsLevelDoes(t *testing.T) {
+	for level, first := range map[uint32]string{feature.ClampedPriorities - 1: "1-0", feature.ClampedPriorities: "2-0"} {
+		m := queueWith(t, level, "PRIORITYBY k", "1")
+		m.expect(t, "~\nXADD jobs 2 k 1000\n"+strings.Repeat("XADD jobs * k 0\n", 300)+"R c => "+first)
 	}
 }

@@ -89,7 +89,7 @@ func (b *Broker) scheduleDeduplicated(ctx context.Context, e *Entry, fields []an
 		command = append(command, "ONCE")
 	}
 	if job := runningJob(ctx, e.Topic); job != "" {
-		command = append(command, "AFTER", job)
+		command = append(command, "EXCEPT", job)
 	}
 	err := b.client.Do(ctx, slices.Concat(command, []any{"IN", millis(max(e.Delay, 0)), "*"}, fields)...).Err()
 	if isTooOld(err) {

@@ -201,7 +201,7 @@ export class Queue {
     const began = now()
     const due = began + job.delay
     const after = runningJob(this.name)
-    const conditions = ['DEDUP', ...job.once ? ['ONCE'] : [], ...after ? ['AFTER', after] : []]
+    const conditions = ['DEDUP', ...job.once ? ['ONCE'] : [], ...after ? ['EXCEPT', after] : []]
     const send = (ticket: Ticket) => (
       this.#connection.send(['XQ.SCHEDULE', this.name, name, ...conditions, 'IN', timeLeft(due, job.delay), '*', ...job.entry], ticket)
     )

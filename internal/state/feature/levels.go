@@ -125,7 +125,7 @@ const (
 	KeptSafeguards    = 9 // An XQ.SET that names other settings keeps ACKED, ORDERBY and EXCLUSIVE.
 	FalseAndNull      = 9 // A false value marks no tombstone, and an empty or null value is no key.
 	OrderedByKey      = 9 // A work queue on a compacted stream is ordered by the COMPACTBY field.
-	ScheduleDedup     = 9 // XQ.SCHEDULE has DEDUP and AFTER.
+	ScheduleDedup     = 9 // XQ.SCHEDULE has DEDUP and EXCEPT.
 	ClampedPriorities = 9 // PRIORITYBY reads decimals, and clamps a number that is out of range.
 	UnrecordedCounts  = 9 // Without HISTORY, XQ.JOBS reports null for the counts of finished jobs.
 )

@@ -189,7 +189,7 @@ class AsyncQueue:
             return False
         conditions: Command = ["DEDUP", "ONCE"] if _once.get() else ["DEDUP"]
         if after := running_job(self.name):
-            conditions = [*conditions, "AFTER", after]
+            conditions = [*conditions, "EXCEPT", after]
         send = partial(self._schedule, name, conditions, due, entry)
         try:
             with self._adding() as count_ids:
