@@ -3,7 +3,10 @@
 package commands
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -14,6 +17,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/clients/acl"
 	"github.com/millrace-io/millrace/internal/clients/logins"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // DefaultUser is the name of the user that always exists.
@@ -26,6 +30,7 @@ type Users struct {
 	initial  *acl.User // permissions of the default user while the state has no rules for it
 	throttle logins.Guard
 	changes  atomic.Uint64 // incremented on every change to a user
+	notices  syncx.Signal  // see Changed
 
 	// mu guards the fields below.
 	mu     sync.RWMutex
@@ -41,7 +46,7 @@ type Users struct {
 
 // NewUsers returns a set that contains only the default user.
 func NewUsers(t *Table) *Users {
-	u := &Users{catalog: catalog{t}, byName: map[string]*User{}}
+	u := &Users{catalog: catalog{t}, byName: map[string]*User{}, notices: syncx.NewSignal()}
 	u.initial = acl.Initial(u.catalog)
 	u.byName[DefaultUser] = newUser(DefaultUser, u.initial)
 	return u
@@ -107,6 +112,23 @@ func (u *Users) Put(name, rules string) {
 // Changes returns a counter that increases whenever a user changes, which may invalidate earlier logins.
 func (u *Users) Changes() uint64 { return u.changes.Load() }
 
+// Changed returns a channel that receives a value after changes. It serves one receiver, and is never closed.
+func (u *Users) Changed() <-chan struct{} { return u.notices }
+
+// Digest identifies the users in the replicated state. It is empty if there are none.
+func (u *Users) Digest() string {
+	if u.Untouched() {
+		return ""
+	}
+	u.mu.RLock()
+	defer u.mu.RUnlock()
+	h := sha256.New()
+	for _, name := range slices.Sorted(maps.Keys(u.byName)) {
+		fmt.Fprintf(h, "%q %q\n", name, u.byName[name].rules)
+	}
+	return hex.EncodeToString(h.Sum(nil))
+}
+
 // Started marks the end of log replay: subsequent changes are live.
 func (u *Users) Started() {
 	u.mu.Lock()
@@ -115,6 +137,7 @@ func (u *Users) Started() {
 }
 
 func (u *Users) putLocked(name, rules string) {
+	defer u.notices.Notify()
 	defer u.changes.Add(1) // increment last, so that a login that sees the new count also sees the new rules
 	user := u.byName[name]
 	switch {

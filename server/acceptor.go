@@ -45,7 +45,9 @@ func (a *acceptor) serveEarly(ctx context.Context) {
 	a.early.Go(func() {
 		select {
 		case <-a.n.dataRead():
-			loaded()
+			if a.n.knowsUsers() { // otherwise it could accept revoked credentials
+				loaded()
+			}
 		case <-loading.Done():
 		}
 	})
@@ -85,7 +87,7 @@ func (a *acceptor) close() {
 	a.running.Wait()
 }
 
-// dataRead returns a channel that is closed once a starting node has loaded its data, and so knows its users. It returns nil if the
+// dataRead returns a channel that is closed once a starting node has loaded its data, and so may know its users. It returns nil if the
 // users are known only at the end of startup: on a standalone node, on a standby, and when they come from a file.
 func (n *Node) dataRead() <-chan struct{} {
 	if c := n.live.Config(); n.membership == nil || c.ACLFile != "" || c.FirstUsers() != "" || n.partitions.Follows() {

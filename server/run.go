@@ -165,6 +165,7 @@ func (n *Node) runConfigured(runCtx context.Context, wg *sync.WaitGroup) {
 	}
 	n.warnOpen(n.live.Config())
 	n.warnRevoked(n.live.Config())
+	wg.Go(func() { n.recordChanges(runCtx) })
 	warnRedirect(n)
 	warnLevel(n)
 	n.warnOverruled()

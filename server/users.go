@@ -40,7 +40,7 @@ func (n *Node) loadUsers() error {
 	c := n.live.Config()
 	file, err := n.configuredUsers(c)
 	before := n.usersRecord.file()
-	unrecorded := before == nil && !n.users.Untouched() // the node has just joined, or was upgraded
+	unrecorded := before == nil && !n.users.Untouched() // the node has just joined, or was upgraded or restored
 	switch {
 	case n.role.Get().Role != meta.Leads || n.partitions.Follows():
 		if !unrecorded {
@@ -54,6 +54,7 @@ func (n *Node) loadUsers() error {
 		load := commands.FileLoad{Users: file.Users, Before: before.users(), AtStart: true}
 		load.All = c.ACLFileLoad == config.ACLFileAlways && len(file.Users) > 0
 		if unrecorded && !load.All {
+			n.warnUnloaded(file)
 			break
 		}
 		err = n.users.Load(load, func(changes ...commands.UserChange) error {
@@ -67,6 +68,18 @@ func (n *Node) loadUsers() error {
 	n.recordUsers(file)
 	n.usersLoaded.Store(true)
 	return nil
+}
+
+// warnUnloaded warns if the users differ from those of a file that the node has only recorded.
+func (n *Node) warnUnloaded(file *usersFile) {
+	if len(file.Users) == 0 {
+		return
+	}
+	_ = n.users.Load(commands.FileLoad{Users: file.Users, All: true}, func(changes ...commands.UserChange) error { // it changes nothing, so it cannot fail
+		n.logger.Warn("keeping the stored users, which differ from those in the file: run ACL LOAD to replace them",
+			"code", "config-users-not-loaded", "path", file.Source, "differing", len(changes))
+		return nil
+	})
 }
 
 // configuredUsers returns the users in the ACL file or a redis.conf.

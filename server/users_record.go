@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -34,6 +35,8 @@ type usersJSON struct {
 	// Passwords has an element for each requirepass that the node has started with. Its key is the
 	// SHA-256 hash of the node ID and the password.
 	Passwords map[string]commands.Overridden `json:"requirepass,omitempty"`
+	// Digest is Users.Digest after the last change that the node has applied.
+	Digest string `json:"digest,omitempty"`
 }
 
 // usersFile is the content of an ACL file, or the user lines of a redis.conf. It is immutable.
@@ -73,6 +76,26 @@ func (n *Node) openUsers() (err error) {
 	return nil
 }
 
+// knowsUsers reports whether a starting node has the users that it had when it stopped. Its snapshot may
+// lack later changes, which it applies only with a quorum.
+func (n *Node) knowsUsers() bool {
+	n.usersRecord.mu.Lock()
+	defer n.usersRecord.mu.Unlock()
+	return n.usersRecord.content.Digest == n.users.Digest()
+}
+
+// recordChanges records the changes that other nodes make to the users, until ctx ends.
+func (n *Node) recordChanges(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.users.Changed():
+			n.recordUsers(nil)
+		}
+	}
+}
+
 // recordUsers updates the record. The users must be up to date. file is what the node has just loaded
 // or saved, or nil. A failure is only logged, so that a node with a full disk starts.
 func (n *Node) recordUsers(file *usersFile) {
@@ -85,6 +108,7 @@ func (n *Node) recordUsers(file *usersFile) {
 	if r.password != "" {
 		r.content.Passwords[r.password] = n.users.PinOwnPassword()
 	}
+	r.content.Digest = n.users.Digest()
 	if r.stored == nil && r.password == "" && len(r.content.File.users()) == 0 && n.users.Untouched() {
 		return // the node has no credentials
 	}

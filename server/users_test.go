@@ -1,8 +1,10 @@
 package server
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -183,9 +185,43 @@ func TestCredentialsAreRevokedWhileANodeIsDown(t *testing.T) {
 		t.Errorf("the restarted node accepts %q, want y", got)
 	}
 	waittest.Until(t, "the node warns", func() bool { return log.Has("config-password-revoked") })
-	if got := logins(start(t, newDisk(), withUsers(t, "ann on >a"), clustered(nodes[0]))); got != "y" {
+	settings = servertest.Config(withUsers(t, "ann on >a"), clustered(nodes[0]))
+	if got := logins(launchHeard(t, newDisk(), settings, log).awaitReady(t)); got != "y" {
 		t.Errorf("a joining node accepts %q, want y", got)
 	}
+	waittest.Until(t, "that node warns", func() bool { return log.Has("config-users-not-loaded") })
+}
+
+func TestNodeWithoutAQuorumAcceptsNoRevokedPassword(t *testing.T) {
+	t.Parallel()
+	nodes, disks := threeNodes(t, withPassword("x"))
+	dial(t, nodes[0]).Expect(t, "AUTH x\nCONFIG SET requirepass y")
+	waittest.Until(t, "another node records the change", func() bool { return logins(nodes[2]) == "y" && nodes[2].knowsUsers() })
+	crashed := disks[2].CrashKeepNothing()
+	for _, p := range nodes {
+		must.OK(t, p.stop(t))
+	}
+	addr := ports.Reserve(t)
+	launch(t, crashed, servertest.Config(withPassword("x"), servertest.Clustered, func(c *config.Config) { c.Addr = addr }))
+	waittest.Until(t, "the node waits for a quorum", func() bool {
+		reply := replyFrom(addr, "AUTH x")
+		if strings.HasPrefix(reply, "+OK") {
+			t.Fatal("the revoked password works")
+		}
+		return strings.Contains(reply, "waiting for a quorum")
+	})
+}
+
+// replyFrom returns the first line of the reply to a command on a new connection, or "".
+func replyFrom(addr, command string) string {
+	conn, err := net.Dial("tcp", addr)
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	fmt.Fprintf(conn, "%s\r\n", command)
+	line, _ := bufio.NewReader(conn).ReadString('\n')
+	return line
 }
 
 func TestUsersRecordFormat(t *testing.T) {
