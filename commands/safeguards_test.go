@@ -31,7 +31,8 @@ func TestOmittedSafeguardsStay(t *testing.T) {
 
 func TestOnlyATrueValueMarksATombstone(t *testing.T) {
 	for value, deletes := range map[string]bool{
-		"": false, "0": false, "false": false, "False": false, "null": false, "NULL": false, "1": true, "true": true, "2027-01-05": true,
+		"": false, "0": false, "false": false, "False": false, "null": false, "NULL": false, "f": false, "No": false, "0.0": false, " false": false,
+		"t": true, "1": true, "true": true, "2027-01-05": true,
 	} {
 		for _, indexedLater := range []bool{false, true} {
 			m := queueWith(t, feature.FalseAndNull, "", "")

@@ -164,6 +164,8 @@ func TestLimitIsNotConfirmedForJobsThatItKeeps(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"XGROUP CREATE new g 0 MKSTREAM; XADD new 1 k a; XADD new 2 k b; XADD new 3 k c", 64, "stream set new --max-len 1", "deletes 2 of 3 entries"},
 		{"XQ.SET new GROUP g ACKWAIT 60000", 0, "stream set new --max-len 1", "Changed"},
+		{"", 64, "group set new g --unset ack-wait", "lets retention delete up to 3 unfinished jobs"},
+		{"XQ.ALTER new ACKED", 0, "group set new g --unset ack-wait", "Changed"},
 		{"", 64, "stream set q --max-len 1", "deletes up to 3 of 4 entries"},
 	})
 }

@@ -267,7 +267,7 @@ func (r *redrive) move(ctx context.Context, ids client.Range) error {
 func (a *Admin) whyNotRedriven(ctx context.Context, stream string) string {
 	const usual = "unless its job was canceled, check the group's --filter"
 	if field, _ := a.compactedBy(ctx, stream); field != nil { // after an error, the other reasons remain
-		return fmt.Sprintf("if a later entry has the same value of %s, the dead letter is obsolete, and you can delete it with XDEL; otherwise, %s",
+		return fmt.Sprintf("if a later entry has the same value of %s, or retention has deleted that key, the dead letter is obsolete, and you can delete it with XDEL; otherwise, %s",
 			field.Short(), usual)
 	}
 	return usual

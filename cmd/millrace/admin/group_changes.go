@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -110,7 +111,24 @@ func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Set
 			}
 		}
 	}
+	if _, stays := queueopts.Get(changed, "ACKWAIT"); g.IsQueue() && !stays {
+		if err := a.confirmLostJobs(ctx, stream, g); err != nil {
+			return Done{}, err
+		}
+	}
 	return done(0, "Changed group %q.", group), a.alterGroup(ctx, stream, group, settings, changed)
+}
+
+// confirmLostJobs asks before a work queue becomes a plain group, whose entries retention does not keep.
+func (a *Admin) confirmLostJobs(ctx context.Context, stream string, g *overview.Group) error {
+	s, err := a.describe(ctx, stream)
+	if err != nil {
+		return err
+	}
+	if lost := s.LostJobs(g); lost != "" {
+		return a.Confirm("lets retention delete " + lost)
+	}
+	return nil
 }
 
 // Seek moves a group to a position. Pending entries stay pending.

@@ -1,11 +1,18 @@
 package filter
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
-// IsTrue reports whether the value of a field that is a flag means yes. An empty value, 0, false and
-// null mean no, in any letter case.
+// falseWords are how programs and databases write no, or no value. PostgreSQL's CSV files have f.
+var falseWords = [...]string{"", "0", "0.0", "f", "false", "n", "no", "off", "null", "none"}
+
+// IsTrue reports whether the value of a field that is a flag means yes. Letter case and surrounding
+// spaces do not matter.
 func IsTrue(value string) bool {
-	return value != "" && value != "0" && !strings.EqualFold(value, "false") && !strings.EqualFold(value, "null")
+	value = strings.Trim(value, " ")
+	return !slices.ContainsFunc(falseWords[:], func(word string) bool { return strings.EqualFold(value, word) })
 }
 
 // IsNull reports whether a value stands for none. Programs write an empty value or null for that.

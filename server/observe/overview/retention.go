@@ -69,6 +69,9 @@ func (s *Stream) sampleOf(field display.Text, m Measure) string {
 	return " (such tombstones are " + display.Number(int64(n)) + " of the newest " + display.Count(len(entries), "entry", "entries") + ")"
 }
 
+// limitTokens are the options that delete entries.
+var limitTokens = []display.Text{"MAXLEN", "MAXBYTES", "MAXAGE"}
+
 // LostKeys describes what a change from the settings old to next makes a compacted stream lose later on. It
 // returns "" unless the change adds or tightens a retention limit, or compacts a stream that has one.
 func LostKeys(old, next []display.Text) string {
@@ -76,7 +79,7 @@ func LostKeys(old, next []display.Text) string {
 	if _, compacts := queueopts.Get(next, "COMPACTBY"); !compacts {
 		return ""
 	}
-	for _, token := range []display.Text{"MAXLEN", "MAXBYTES", "MAXAGE"} {
+	for _, token := range limitTokens {
 		was, had := limitOf(old, token)
 		is, has := limitOf(next, token)
 		if has && (!compacted || !had || is < was) {
@@ -122,6 +125,19 @@ func (s *Stream) isHolder(g *Group, settings []display.Text) bool {
 	_, acked := queueopts.Get(settings, "ACKED")
 	_, unique := queueopts.Get(settings, "UNIQUEBY")
 	return acked || (s.Level >= feature.HeldJobs && (unique || g.IsQueue()))
+}
+
+// LostJobs describes the jobs that retention may delete once a work queue is a plain group, or returns "".
+func (s *Stream) LostJobs(g *Group) string {
+	limited := slices.ContainsFunc(limitTokens, func(token display.Text) bool {
+		_, has := limitOf(s.Settings, token)
+		return has
+	})
+	jobs := int(g.Lag) + g.Pending
+	if !limited || jobs == 0 || !s.isHolder(g, s.Settings) || s.isHolder(new(Group), s.Settings) {
+		return ""
+	}
+	return "up to " + display.Count(jobs, "unfinished job", "unfinished jobs")
 }
 
 // maxDeletable returns an upper bound on the number of entries that no group holds.

@@ -25,7 +25,7 @@ func heldLimit(v *commands.View, s *keyspace.StreamValue, g *groups.Group) strin
 		}
 		return exceededLimit(s, whole, s.FirstID())
 	}
-	jobs := min(lagBound(s, g), s.MaxPartAfter(g.LastID()).Entries) + uint64(g.Len()-g.Parked())
+	jobs := min(lagBound(s, g), s.MaxPartAfter(g.LastID()).Entries) + uint64(g.Len())
 	backlog := streams.Part{Entries: jobs, Bytes: int64(float64(whole.Bytes) * float64(jobs) / float64(whole.Entries))}
 	_, oldest := commands.NextUnread(s.Stream, g)
 	return exceededLimit(s, backlog, oldest)

@@ -143,19 +143,20 @@ func TestAgeLimitsThatCannotTakeEffectAreReported(t *testing.T) {
 func TestGroupThatHoldsAStreamBeyondItsLimitIsReported(t *testing.T) {
 	const parkFirst = "ALL c\nXQ.NACK jobs g c FATAL IDS 1 1\nXACK jobs g 2 3 4\n"
 	for lines, want := range map[string]string{
-		"XQ.SET jobs MAXLEN 2":                                                 "MAXLEN",
-		"XQ.SET jobs MAXBYTES 9":                                               "MAXBYTES",
-		"XQ.SET jobs MAXAGE 1000\nXADD jobs * k e":                             "MAXAGE",
-		"XQ.SET jobs MAXLEN 2\nXQ.PAUSE jobs g":                                "MAXLEN",
-		"XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 2 UNIQUEBY k":                 "MAXLEN",
-		parkFirst + "XQ.SET jobs MAXLEN 2 COMPACTBY k":                         "MAXLEN",
-		parkFirst + "XQ.SET jobs MAXAGE 1000\nXADD jobs * k e":                 "",
-		parkFirst + "XQ.SET jobs MAXLEN 2":                                     "",
-		"XQ.SET jobs MAXLEN 4":                                                 "",
-		"XQ.SET jobs MAXLEN 2 ACKED":                                           "",
-		"XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 2":                            "",
-		"XQ.SET jobs MAXLEN 2\nALL c\nXACK jobs g 2 3 4":                       "",
-		"XQ.SET jobs MAXLEN 2\nXGROUP CREATE jobs h 0\nALL c\nXACK jobs g 1 2": "",
+		"XQ.SET jobs MAXLEN 2":                                                           "MAXLEN",
+		"XQ.SET jobs MAXBYTES 9":                                                         "MAXBYTES",
+		"XQ.SET jobs MAXAGE 1000\nXADD jobs * k e":                                       "MAXAGE",
+		"XQ.SET jobs MAXLEN 2\nXQ.PAUSE jobs g":                                          "MAXLEN",
+		"XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 2 UNIQUEBY k":                           "MAXLEN",
+		parkFirst + "XQ.SET jobs MAXLEN 2 COMPACTBY k":                                   "MAXLEN",
+		parkFirst + "XQ.SET jobs MAXAGE 1000\nXADD jobs * k e":                           "",
+		parkFirst + "XQ.SET jobs MAXLEN 2":                                               "",
+		"ALL c\nXQ.NACK jobs g c FATAL IDS 3 1 2 3\nXACK jobs g 4\nXQ.SET jobs MAXLEN 2": "MAXLEN",
+		"XQ.SET jobs MAXLEN 4":                                                           "",
+		"XQ.SET jobs MAXLEN 2 ACKED":                                                     "",
+		"XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 2":                                      "",
+		"XQ.SET jobs MAXLEN 2\nALL c\nXACK jobs g 2 3 4":                                 "",
+		"XQ.SET jobs MAXLEN 2\nXGROUP CREATE jobs h 0\nALL c\nXACK jobs g 1 2":           "",
 	} {
 		m := queueWith(t, feature.Newest, "", "abcd")
 		m.expect(t, lines+"\n~")

@@ -2,6 +2,7 @@ package console
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -46,6 +47,15 @@ func (r *request) confirmGroupPolicy(p subject, next policy) error {
 	}
 	old := policyOf(g.Settings)
 	loss := old.historyLoss(next)
+	if g.IsQueue() && !next.has("ACKWAIT") {
+		s, err := r.completeStream(subjectOf(p.Database, p.Stream, ""))
+		if err != nil {
+			return err
+		}
+		if lost := s.LostJobs(g); lost != "" {
+			loss = strings.TrimSpace(loss + " Retention can then delete " + lost + ".")
+		}
+	}
 	if !next.has("GROUPIDLE") || old.has("GROUPIDLE") && old.number("GROUPIDLE") <= next.number("GROUPIDLE") {
 		if loss == "" {
 			return nil
