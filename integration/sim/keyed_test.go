@@ -113,8 +113,9 @@ func (s *keyedStream) moveGroup(to string) (group string) {
 	return group
 }
 
-func (s *keyedStream) setRules() {
-	s.do("XQ.SET jobs GROUP %s ACKWAIT 100000000 %s", s.pick(keyedGroups...), s.pick("", "ORDERBY k", "ORDERBY k BATCH 3", "FAIRBY k"))
+// setRules gives a group an order by key, none, or one of some other rules.
+func (s *keyedStream) setRules(others ...string) {
+	s.do("XQ.SET jobs GROUP %s ACKWAIT 100000000 %s", s.pick(keyedGroups...), s.pick(append(others, "", "ORDERBY k", "ORDERBY k BATCH 3")...))
 }
 
 func (s *keyedStream) storedIDs() (ids []string) {
@@ -158,12 +159,13 @@ func TestKeyedJobsRunAfterEachRequest(t *testing.T) {
 				maps.DeleteFunc(ids, func(id string, _ bool) bool { return removes(id) })
 			}
 		}
+		setRules := func() { s.setRules("FAIRBY k") }
 		operate := func() {
-			oneOf(s.jobQueue, s.setRules, s.setRules,
+			oneOf(s.jobQueue, setRules, setRules,
 				func() { clear(owed[s.moveGroup(s.pick("0", "$"))]) },
-				func() { s.do("XQ.SET jobs %s", s.pick("", "MAXLEN 0 ACKED", "MAXAGE 500 ACKED")) },
+				func() { s.do("XQ.SET jobs %s", s.pick("", "MAXLEN 0 ACKED", "MAXAGE 500 ACKED", "MAXLEN 1", "MAXAGE 500")) },
 				func() {
-					s.do("XQ.ALTER jobs UNSET UNIQUEBY")
+					s.do("XQ.ALTER jobs ACKED UNSET UNIQUEBY") // or the plain groups would hold nothing
 					request()
 					s.do("XQ.ALTER jobs UNIQUEBY k")
 				})()
@@ -259,7 +261,7 @@ func (f *changeFeed) removeEntries() {
 }
 
 func (f *changeFeed) operate() {
-	oneOf(f.jobQueue, f.setRules,
+	oneOf(f.jobQueue, func() { f.setRules() },
 		func() { clear(f.rebuilt[f.moveGroup("0")]) },
 		func() { f.checkReader(f.pick(keyedGroups...)) },
 		func() { f.checkReader(f.pick(keyedGroups...)) },
