@@ -49,6 +49,10 @@ func keyedCases() []*testCase {
 		name: "keyed/disk/backlog", title: "4 GiB of random updates to 100,000 keys of 1 KiB, compacted after the last", metrics: disk,
 		measure: keyed(func(j keyedJob) ([]float64, error) { return j.diskCosts(neverCompacts) }),
 	}, {
+		name: "keyed/keep-up", title: "30 s of random updates to 50,000 keys of 1 KiB at full load, COMPACTAFTER 0",
+		metrics: []metric{{name: "most replaced entries", unit: "s of updates", lower: true, limit: 3}, {name: "updates", unit: "entries/s"}},
+		measure: keyed(keyedJob.replacedUnderLoad),
+	}, {
 		name: "keyed/background", title: "XADD at 2,000/s while a million cold entries are indexed, and compacted to a tenth",
 		metrics: []metric{
 			{name: "p99 while indexing / quiet", unit: "x", lower: true, limit: 3}, {name: "p99 while compacting / quiet", unit: "x", lower: true, limit: 3},
@@ -172,6 +176,25 @@ func (j keyedJob) alterUntil(settings, field string, took *time.Duration) func(*
 		*took = time.Since(began)
 		return err
 	}
+}
+
+// replacedUnderLoad measures how far compaction falls behind the producers.
+func (j keyedJob) replacedUnderLoad() ([]float64, error) {
+	if err := j.configure("XQ.SET", "COMPACTBY k COMPACTAFTER 0"); err != nil {
+		return nil, err
+	}
+	const keys = 50_000
+	began, updates, most := time.Now(), 0, 0
+	for time.Since(began) < j.scaledDuration(30*time.Second) {
+		added, _, err := j.write(j.scaled(2*keys), 1024, j.anyKey(keys))
+		length, lengthErr := j.do("XLEN", j.key)
+		if err := errors.Join(err, lengthErr); err != nil {
+			return nil, err
+		}
+		updates, most = updates+added, max(most, int(length.Int)-j.scaled(keys))
+	}
+	rate := float64(updates) / time.Since(began).Seconds()
+	return []float64{float64(most) / rate, rate}, nil
 }
 
 // indexMemory measures Millrace's heap with and without the index, and the growth of JetStream's RSS.

@@ -4,6 +4,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 const (
 	smallClientRate = 400              // XADDs per second
 	sampledFor      = 10 * time.Second // shorter work is repeated
+	dueJobs         = 300_000
 	ingestStream    = "ingest"
 	ingestRate      = 10_000 // entries of 1 KB per second
 )
@@ -40,6 +42,7 @@ func pauseCases(nodes int) (all []*testCase) {
 		{"compaction", "the compaction of a million cold entries to a tenth", pauseJob.fillUpdates, pauseJob.compact},
 		{"backup", "backups of a million entries", pauseJob.fillBackedUp, pauseJob.backUp},
 		{"orderby", "ORDERBY being set on a backlog of a million jobs", pauseJob.fillBacklog, pauseJob.sortBacklog},
+		{"due", "300,000 delayed jobs that become due at once", pauseJob.scheduleJobs, pauseJob.awaitJobs},
 		{"together", "backups, compaction and ingest at once", pauseJob.fillUpdates, pauseJob.allAtOnce},
 	} {
 		c := &testCase{
@@ -205,6 +208,33 @@ func (j pauseJob) sortBacklog() error {
 		}
 	}
 	return err
+}
+
+// scheduleJobs returns when its jobs are almost due. It starts over if scheduling them takes too long.
+func (j pauseJob) scheduleJobs() error {
+	const ahead = 10 * time.Millisecond
+	for within := j.scaledDuration(4 * time.Second); ; within *= 2 {
+		at := time.Now().Add(within + ahead)
+		schedule := fmt.Sprintf("XQ.SCHEDULE KEY job-# AT %d * f %s", at.UnixMilli(), payload)
+		if err := errors.Join(j.deleteKey(j.key), j.fillBy(schedule, j.scaled(dueJobs)), j.awaitSnapshot()); err != nil {
+			return err
+		}
+		if wait := time.Until(at) - ahead; wait > 0 {
+			time.Sleep(wait)
+			return nil
+		}
+	}
+}
+
+func (j pauseJob) awaitJobs() error {
+	return j.connected(func(c *load.Conn) error {
+		for {
+			time.Sleep(20 * time.Millisecond)
+			if r, err := c.Do("XLEN", j.key); err != nil || int(r.Int) == j.scaled(dueJobs) {
+				return err
+			}
+		}
+	})
 }
 
 // allAtOnce ends with the compaction.
