@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"math"
 	"strconv"
 	"sync"
 
@@ -14,12 +15,20 @@ import (
 const (
 	seenInterval = 10_000 // ms
 	maxSeen      = 4096   // number of buffered times that triggers an early flush
+	// seenMargin is how long before its consumer or group could be deleted as idle a time is logged, in ms.
+	seenMargin = 15_000
+	// shortestIdle is the lowest value of CONSUMERIDLE and GROUPIDLE.
+	shortestIdle = 60_000
 )
+
+// internalSeen is the internal command that logs the buffered times.
+const internalSeen = "seen"
 
 type seenTimes struct {
 	mu       sync.Mutex
 	buffered map[seenKey]int64 // Unix ms
-	since    int64             // when the oldest time was buffered
+	flushAt  int64             // when the times are due
+	overdue  bool              // some consumer looks idle in the log, at least under a limit that may yet be set
 }
 
 type seenKey struct {
@@ -28,17 +37,23 @@ type seenKey struct {
 }
 
 // noteSeen records in a local buffer that the consumer was seen now. Reads use it, because they must not modify the replicated state.
-func (c *Call) noteSeen(key, group, consumer []byte) {
+// logged is the consumer's time in that state, and idle is its group's Policy.LongestAway.
+func (c *Call) noteSeen(key, group, consumer []byte, logged, idle int64) {
+	wait, age := int64(seenInterval), max(c.Now-logged, 0)
+	if idle > 0 {
+		wait = max(min(wait, idle-seenMargin-age), 0)
+	}
 	s := c.seen
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.buffered) == 0 {
-		s.since = c.Now
+		s.flushAt, s.overdue = math.MaxInt64, false
 		if s.buffered == nil {
 			s.buffered = make(map[seenKey]int64)
 		}
 	}
-	s.since = min(s.since, c.Now) // a snapshot may have set the clock back
+	s.flushAt = min(s.flushAt, c.Now+wait)
+	s.overdue = s.overdue || age+seenMargin >= shortestIdle
 	s.buffered[seenKey{c.DBIndex, string(key), string(group), string(consumer)}] = c.Now
 }
 
@@ -66,16 +81,23 @@ func (s *seenTimes) due() int64 {
 	case len(s.buffered) == 0:
 		return 0
 	case len(s.buffered) >= maxSeen:
-		return s.since
+		return atOnce
 	}
-	return s.since + seenInterval
+	return s.flushAt
+}
+
+// precedesTimers reports whether the times must be logged before a step that may check for idleness.
+func (s *seenTimes) precedesTimers(now int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.buffered) > 0 && (s.overdue || s.flushAt <= now || len(s.buffered) >= maxSeen)
 }
 
 // shift adds ms to the buffered times.
 func (s *seenTimes) shift(ms int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.since += ms
+	s.flushAt += ms
 	for k := range s.buffered {
 		s.buffered[k] += ms
 	}
@@ -97,6 +119,9 @@ func (s *seenTimes) drain(args [][]byte) [][]byte {
 // applySeen applies the internal command "seen", which updates the times at which consumers were last seen. It skips keys, groups and
 // consumers that no longer exist.
 func applySeen(m *Machine, args [][]byte) {
+	if !m.silent {
+		m.timers.readsLoggedAt = m.time
+	}
 	for ; len(args) >= 5; args = args[5:] {
 		db, err1 := strconv.Atoi(string(args[0]))
 		t, err2 := strconv.ParseInt(string(args[4]), 10, 64)

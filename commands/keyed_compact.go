@@ -13,8 +13,8 @@ import (
 const (
 	// minIndexBudget is the budget of a stream that shares its log entry with many others.
 	minIndexBudget = 32
-	// idleFactor multiplies the budget for LongSteps, so that a backlog needs fewer log entries.
-	idleFactor = 4
+	// overdraftPerStep is how many units a normal step may add to keep up with XADD, if that exceeds the index's own limit.
+	overdraftPerStep = 4096
 	// groupsPerUnit is how many groups can be asked about an entry at the cost of one more entry.
 	groupsPerUnit = 8
 	// sweptPerStep is how many keys a step visits to free memory.
@@ -24,18 +24,22 @@ const (
 var errIndexing = errors.New("TRYAGAIN the stream is still being indexed for COMPACTBY: XQ.INFO shows the progress")
 
 // indexBudget returns the budget for the index of one among several streams.
-func indexBudget(length StepLength, among int) int {
-	units := keyed.StepBudget
-	if length == LongSteps {
-		units *= idleFactor
+func indexBudget(x *keyed.Index, entries *streams.Stream, length StepLength, among int) keyed.Budget {
+	base := length
+	if length == markedLong {
+		base = LongSteps
 	}
-	return max(units/among, minIndexBudget)
+	units := max(base.within(NormalSteps, LongSteps).limit(keyed.StepBudget)/among, minIndexBudget)
+	if !length.isSized() {
+		return x.Budget(units, entries)
+	}
+	return x.CarryingBudget(units, length.limit(overdraftPerStep), entries)
 }
 
-func indexStep(s *keyspace.StreamValue, entries *streams.Stream, now int64, units int) *keyed.Step {
+func indexStep(s *keyspace.StreamValue, entries *streams.Stream, now int64, length StepLength, among int) *keyed.Step {
 	return &keyed.Step{
 		Stream: entries, Now: now, NeedCost: s.NumGroups() / groupsPerUnit,
-		Budget: s.Index().Budget(units, entries),
+		Budget: indexBudget(s.Index(), entries, length, among),
 		Need:   func(id streams.ID) (keyed.Need, string) { return needOfEntry(s, id) },
 	}
 }
@@ -62,7 +66,9 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 	if x == nil {
 		return 0
 	}
-	step := indexStep(s, s.Stream, c.Now, indexBudget(t.length, t.streams))
+	step := indexStep(s, s.Stream, c.Now, t.length, t.streams)
+	// With pauses, the work could fall behind such producers. Without, they wait for each step.
+	outpaced := step.Budget.IsOverdrawn()
 	switch {
 	case x.Unique:
 		next = freeClosedJobs(c, s, step)
@@ -75,12 +81,14 @@ func maintainIndex(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaint
 	case len(t.gone) > 0:
 		next = c.Now // the leader has not loaded the entries that these groups held back
 	default:
+		before := s.Len()
 		next = compact(c, name, s, step)
+		outpaced = outpaced && s.Len() < before // nobody waits for entries that must stay
 	}
 	if x.Sweep(sweptPerStep) {
 		next = c.Now
 	}
-	if next == c.Now {
+	if next == c.Now && !outpaced {
 		return t.afterPause(c)
 	}
 	return next
@@ -114,12 +122,12 @@ func compact(c *Call, name []byte, s *keyspace.StreamValue, step *keyed.Step) (n
 }
 
 // prefetchIndex prefetches what maintainIndex reads. s may be nil.
-func prefetchIndex(pr *Prefetcher, s *keyspace.StreamValue, units int) {
+func prefetchIndex(pr *Prefetcher, s *keyspace.StreamValue, length StepLength, among int) {
 	if s == nil || s.Index() == nil || s.Index().Unique {
 		return
 	}
 	pr.inStep = true
-	step := indexStep(s, pr.watched(s), pr.now, units)
+	step := indexStep(s, pr.watched(s), pr.now, length, among)
 	step.Budget = step.Budget.Doubled()
 	if !s.Index().Building() {
 		s.Index().PrefetchCompact(step)

@@ -50,9 +50,9 @@ type Machine struct {
 	memory       func() (used, limit int64) // see WatchMemory; may be nil
 	scriptRead   bool                       // see ScriptReadPack
 	unfinished   unfinished
-	stepLength   StepLength   // see Pace
+	timers       timers
 	backlogPause atomic.Int64 // see Pace; it affects only when maintenance is due
-	leftBacklog  bool
+	leftover     Leftover
 	initialSlots hashslot.Range // see SetInitialSlots
 	slots        hashslot.Range // the slots that the state currently owns
 	batches      BatchStore
@@ -76,6 +76,7 @@ type Machine struct {
 func NewMachine(table *Table, databases int, logger *slog.Logger) *Machine {
 	m := &Machine{table: table, databases: databases, logger: logger, level: feature.First, initialSlots: hashslot.All, unfinished: unfinished{}}
 	m.scripts.table, m.scripts.logger = table, logger
+	m.timers = timers{expirySteps: NormalSteps, streamSteps: NormalSteps}
 	m.readers.New = func() any { return &Call{} }
 	m.jobs.Changed = m.jobsChanged
 	m.Adopt(keyspace.New(databases))

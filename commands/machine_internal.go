@@ -37,7 +37,7 @@ func internals() []internal {
 		{name: internalLost, run: applyLosses, level: feature.PackLosses},
 		{name: internalDropLost, run: applyDropLost, level: feature.LostJobs},
 		{name: internalScarce, run: infallible(applyScarce), level: feature.ScarceMemory},
-		{name: "seen", run: infallible(applySeen)},
+		{name: internalSeen, run: infallible(applySeen)},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
 		{name: "tend", run: infallible(func(m *Machine, args [][]byte) { maintainStreams(m, args, nil) }), level: feature.Queues},
 		{name: "user", run: func(m *Machine, args [][]byte) error { return applyUsers(m.state, args) }, level: feature.Users},
@@ -84,7 +84,7 @@ func (t *Table) ResolveInternal(args [][]byte) error {
 func (m *Machine) ApplyInternal(r Request, ordinal uint32) error {
 	m.state.Begin(m.index, ordinal)
 	m.effects.Emitted = nil
-	m.silent, m.leftBacklog = r.DiscardReply, false
+	m.silent, m.leftover = r.DiscardReply, Leftover{}
 	err := m.table.internal(r.Args[0]).run(m, r.Args[1:])
 	m.state.End(m.time + retainEvery)
 	r.returnEffects(m.effects.Emitted)

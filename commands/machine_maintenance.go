@@ -3,6 +3,7 @@ package commands
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -11,7 +12,7 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// Limits for the work of one log entry.
+// Limits for the work of a normal step.
 const (
 	maxExpired    = 1000 // keys deleted
 	maxMaintained = 64   // streams maintained
@@ -21,60 +22,59 @@ const (
 // InternalExpire is the internal command that deletes expired keys.
 const InternalExpire = "expire"
 
-// Maintenance returns the internal maintenance command that is due, or nil.
-func (m *Machine) Maintenance(now int64) [][]byte { return m.allowed(m.due(now)) }
-
-// IsMaintenance reports whether an internal command expires keys or maintains streams.
-func IsMaintenance(args [][]byte) bool {
-	return slices.Contains([]string{InternalExpire, internalCron, "tend", "forget"}, string(args[0]))
-}
-
-func (m *Machine) due(now int64) [][]byte {
-	if deadline, ok := m.nextDeadline(); ok && deadline <= now {
-		return m.expireCommand()
-	}
-	at, ok := m.state.NextMaintenance()
-	if ok && at <= now || m.upgradesGroups() {
-		if change := m.scarcityChange(); change != nil {
-			return change
-		}
-		return m.streamsDue(now)
-	}
-	return m.FlushSeen(now)
-}
+// lengthOption precedes the StepLength of InternalExpire, from feature.SizedSteps on.
+const lengthOption = "length="
 
 func (m *Machine) expireCommand() [][]byte {
-	if m.stepLength == ShortSteps {
+	switch length := m.timers.expirySteps.at(m.level); {
+	case length.isSized():
+		return [][]byte{[]byte(InternalExpire), strconv.AppendInt([]byte(lengthOption), int64(length), 10)}
+	case length == markedShort:
 		return [][]byte{[]byte(InternalExpire), []byte(shortMark)}
 	}
 	return [][]byte{[]byte(InternalExpire)}
 }
 
 func applyExpire(m *Machine, args [][]byte) {
-	length := NormalSteps
-	if len(args) > 0 && string(args[0]) == shortMark {
-		length = ShortSteps
+	length := unmarked
+	for _, arg := range args {
+		if value, named := strings.CutPrefix(string(arg), lengthOption); named {
+			n, _ := strconv.Atoi(value)
+			length = StepLength(n).within(ShortestSteps, LongestSteps)
+		} else if value == shortMark {
+			length = markedShort
+		}
 	}
-	m.state.ExpireDue(m.time, length.limit(maxExpired), m.expired)
+	limit := length.limit(maxExpired)
+	m.leftover.Due = m.state.ExpireDue(m.time, limit, m.expired) >= limit
+	m.timers.ran(expiryTimer)
 }
+
+// maxStreams returns how many streams a step maintains, besides those for a cron schedule or an upgrade.
+func maxStreams(length StepLength) int { return max(length.limit(maxMaintained), maxMaintained) }
 
 // streamsDue returns the command that maintains the streams that are overdue.
 func (m *Machine) streamsDue(now int64) [][]byte {
 	var streams [][]byte
+	length := m.timers.streamSteps.at(m.level)
 	// A second step in one log entry would read cold entries that the leader has not loaded.
 	added := map[blocking.Key]bool{}
 	add := func(db int, name string) {
 		if key := (blocking.Key{DB: db, Name: name}); !added[key] {
 			added[key] = true
-			streams = append(streams, m.nextStep(db, name).encode(), []byte(name))
+			streams = append(streams, m.nextStep(db, name, length).encode(), []byte(name))
 		}
 	}
-	crons := cronResolver{now: now}
+	crons := cronResolver{now: now, left: max(length.limit(maxScheduled), maxScheduled)}
 	visit := func(db int, name string) bool {
 		k, _ := m.state.DB(db).Get([]byte(name), now)
 		return crons.visit(streamOf(k))
 	}
-	m.state.Overdue(now, maxMaintained, func(db int, name string) {
+	limit := maxStreams(length)
+	m.state.Overdue(now, limit, func(db int, name string) {
+		if len(added) >= maxMaintained && m.needsLoad(db, name, length, limit, now) {
+			return // the leader loads only so many packs for a step; the stream moves up for the next one
+		}
 		visit(db, name)
 		add(db, name)
 	})
@@ -97,38 +97,11 @@ func (m *Machine) streamsDue(now int64) [][]byte {
 	return append([][]byte{[]byte("tend")}, streams...)
 }
 
-func (m *Machine) nextStep(db int, name string) streamStep {
+func (m *Machine) nextStep(db int, name string, length StepLength) streamStep {
 	if m.level < feature.KeyedStreams {
 		return streamStep{db: db}
 	}
-	return streamStep{db: db, length: m.stepLength, resume: m.unfinished.of(db, name).resumption}
-}
-
-// FlushSeen returns the internal command that replicates the buffered times at which consumers were last seen, or nil if it is not due
-// yet.
-func (m *Machine) FlushSeen(now int64) [][]byte {
-	if due := m.seen.due(); due != 0 && due <= now {
-		return m.seen.drain([][]byte{[]byte("seen")})
-	}
-	return nil
-}
-
-// NextFlushSeen returns when FlushSeen will next return a command, in Unix ms, or 0 for never.
-func (m *Machine) NextFlushSeen() int64 { return m.seen.due() }
-
-// NextMaintenance returns when the next maintenance command is due, in Unix ms, or 0 for never.
-func (m *Machine) NextMaintenance() int64 {
-	if m.upgradesGroups() {
-		return atOnce
-	}
-	next := m.seen.due()
-	if deadline, ok := m.nextDeadline(); ok && (next == 0 || deadline < next) {
-		next = deadline
-	}
-	if at, ok := m.state.NextMaintenance(); ok && (next == 0 || at < next) {
-		next = at
-	}
-	return next
+	return streamStep{db: db, length: length, resume: m.unfinished.of(db, name).resumption}
 }
 
 // applyForget applies the internal command that removes expired deduplication IDs (XADD IDMP) from streams. If a stream has more of
@@ -150,29 +123,49 @@ func applyForget(state *keyspace.State, args [][]byte, now int64) {
 	}
 }
 
-// SetActiveExpire sets whether expired keys are deleted even if no command looks them up. It may be called at any time.
-func (m *Machine) SetActiveExpire(on bool) { m.lazy.Store(!on) }
-
-func (m *Machine) nextDeadline() (int64, bool) {
-	if m.lazy.Load() {
-		return 0, false
-	}
-	return m.state.NextDeadline()
-}
-
 // Limits on how many scheduled entries (XQ.SCHEDULE), and how many bytes of them, one log entry adds to streams.
 const (
 	maxScheduled      = 1000
 	maxScheduledBytes = 1 << 20
 )
 
-// streamMaintenance holds the remaining budget and the results of one stream maintenance command.
-type streamMaintenance struct {
+// stepBudget is the work that the streams of a step may do together.
+type stepBudget struct {
 	forget  int // number of expired deduplication IDs (XADD IDMP) that may still be removed
 	records int // number of records of jobs that may still be dropped
 	entries int // number of scheduled entries that may still be added; bytes is their size budget
 	bytes   int64
-	gone    []string // groups of the current stream that were destroyed
+}
+
+func budgetOf(length StepLength) stepBudget {
+	limit := length.limit
+	b := stepBudget{forget: limit(maxForgotten), records: limit(maxExpiredRecords / 2), entries: limit(maxScheduled), bytes: int64(limit(maxScheduledBytes))}
+	if !length.isSized() {
+		b.records = limit(limit(maxExpiredRecords))
+	}
+	return b
+}
+
+// part returns one of n parts, which is never empty.
+func (b stepBudget) part(n int) stepBudget {
+	return stepBudget{max(b.forget/n, 1), max(b.records/n, 1), max(b.entries/n, 1), max(b.bytes/int64(n), 1)}
+}
+
+// plus returns b with a share added. What earlier streams have used in excess does not reduce the share.
+func (b stepBudget) plus(share stepBudget) stepBudget {
+	return stepBudget{
+		max(b.forget, 0) + share.forget, max(b.records, 0) + share.records,
+		max(b.entries, 0) + share.entries, max(b.bytes, 0) + share.bytes,
+	}
+}
+
+// streamMaintenance holds the remaining budget and the results of one stream maintenance command.
+type streamMaintenance struct {
+	stepBudget            // what the current stream may use
+	share      stepBudget // what each stream adds to that
+	gone       []string   // groups of the current stream that were destroyed
+
+	droppedConsumers bool // the current stream has lost idle consumers
 
 	crons      cronTimes
 	unresolved *scheduled.Entry // an entry of the current stream whose rule the leader could not evaluate
@@ -181,12 +174,12 @@ type streamMaintenance struct {
 	streamStep                // of the current stream
 	left       unfinishedPass // what remains of it
 	pause      int64          // see Machine.Pace
-	backlog    bool           // afterPause was called
+	leftover   Leftover       // of all streams so far
 }
 
 // afterPause returns when to continue work that can wait.
 func (t *streamMaintenance) afterPause(c *Call) int64 {
-	t.backlog = true
+	t.leftover.Backlog = true
 	return c.Now + t.pause
 }
 
@@ -196,11 +189,12 @@ func newStreamMaintenance(args [][]byte, crons cronTimes) *streamMaintenance {
 	if len(args) > 0 {
 		first, _ = parseStreamStep(args[0])
 	}
-	limit := first.length.limit
-	return &streamMaintenance{
-		forget: limit(maxForgotten), records: limit(limit(maxExpiredRecords)), entries: limit(maxScheduled), bytes: int64(limit(maxScheduledBytes)),
-		streams: len(args) / 2, crons: crons,
+	t := &streamMaintenance{stepBudget: budgetOf(first.length), streams: len(args) / 2, crons: crons}
+	t.leftover.Due = t.streams >= maxStreams(first.length)
+	if first.length.isSized() { // half of the budget is reserved in equal shares, so that no stream uses all of it
+		t.stepBudget, t.share = t.part(2), t.part(2*max(t.streams, 1))
 	}
+	return t
 }
 
 // maintainStreams applies the internal command "tend". For each stream it removes expired deduplication IDs (XADD IDMP), adds
@@ -209,7 +203,8 @@ func newStreamMaintenance(args [][]byte, crons cronTimes) *streamMaintenance {
 func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
 	t := newStreamMaintenance(args, crons)
 	t.pause = m.backlogPause.Load()
-	defer func() { m.leftBacklog = t.backlog }()
+	m.timers.ran(streamsTimer)
+	defer func() { m.leftover = t.leftover }()
 	for ; len(args) >= 2; args = args[2:] {
 		var ok bool
 		t.streamStep, ok = parseStreamStep(args[0])
@@ -242,6 +237,9 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	if err != nil || s == nil {
 		return
 	}
+	if t.length.isSized() {
+		t.stepBudget = t.plus(t.share)
+	}
 	c.gaps().beforeMaintenance(c, name, s)
 	t.forget -= c.DB.Forget(k, c.Now, t.forget)
 	allowed := t.entries
@@ -254,6 +252,9 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	pruneNames(c, s, allowed-t.entries, t)
 	expireRecords(c, s, t)
 	s.RequestMaintenance(idle)
+	if s.Yield(c.Now) {
+		t.leftover.Due = true
+	}
 }
 
 // addScheduled adds the scheduled entries that are due.

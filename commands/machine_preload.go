@@ -47,7 +47,8 @@ func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 		if load != nil {
 			return func() error {
 				if load() != nil {
-					args[i] = append([]byte(unreadableMark), args[i]...)
+					step.unreadable = true
+					args[i] = step.encode()
 				}
 				return nil
 			}
@@ -56,12 +57,23 @@ func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 	return nil
 }
 
+// needsLoad reports whether the maintenance of one of so many streams would wait for a pack.
+func (m *Machine) needsLoad(db int, name string, length StepLength, streams int, now int64) bool {
+	if m.state.StreamSums().Packs == 0 {
+		return false
+	}
+	return m.firstMissing(db, now, func(pr *Prefetcher) { m.prefetchMaintenance(pr, length, []byte(name), streams) }) != nil
+}
+
 // prefetchMaintenance prefetches what "tend" reads of one of so many streams.
 func (m *Machine) prefetchMaintenance(pr *Prefetcher, length StepLength, name []byte, streams int) {
 	s := pr.stream(name)
-	prefetchRules(pr, s, rulesBudget(m.level, length, streams))
-	prefetchIndex(pr, s, indexBudget(length, streams))
-	if s != nil && s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
+	if s == nil {
+		return
+	}
+	prefetchRules(pr, s, rulesBudget(s, m.level, length, streams))
+	prefetchIndex(pr, s, length, streams)
+	if s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
 		for _, t := range retentionTrims(s.Retention(), pr.now) {
 			pr.watched(s).LoadForTrim(HoldersOf(s, m.level).bound(s, t))
 		}

@@ -51,6 +51,9 @@ func (m *Machine) scarcityChange() [][]byte {
 	return nil
 }
 
+// IsMemoryScarce reports whether a leader that uses so much of a limit logs that its memory is scarce.
+func IsMemoryScarce(used, limit int64) bool { return maxBacklogFor(used, limit, 0) > 0 }
+
 func maxBacklogFor(used, limit int64, was int) int {
 	if limit == 0 {
 		return 0

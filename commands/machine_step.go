@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"bytes"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -12,40 +14,78 @@ import (
 // Maintenance works in steps. The leader chooses their length, and where unfinished work continues, and writes
 // both into the log. So every replica does the same, and none consults its own load.
 
-// StepLength is the leader's choice of how much work a step of maintenance does.
-type StepLength uint8
+// StepLength is the leader's choice of how much work a step of maintenance does, in sixteenths of a
+// normal step. Before feature.SizedSteps, the log has only the three lengths that are not positive.
+type StepLength int
 
-// The lengths. Short steps take about a millisecond.
+// The lengths. A normal step expires 1,000 keys, or adds as many delayed jobs.
 const (
-	NormalSteps StepLength = iota
-	ShortSteps             // clients write, and have time to notice a delay
-	LongSteps              // no client writes
+	ShortestSteps StepLength = 1
+	ShortSteps    StepLength = 2
+	NormalSteps   StepLength = 16
+	LongSteps     StepLength = 64
+	LongestSteps  StepLength = 1024
+
+	unmarked    StepLength = 0 // like NormalSteps; also the length of the work that a command does itself
+	markedShort StepLength = -1
+	markedLong  StepLength = -2
 )
 
-// shortPart divides the limits of a short step.
-const shortPart = 4
+func (l StepLength) isSized() bool { return l > 0 }
 
+// limit scales a limit of a normal step.
 func (l StepLength) limit(normal int) int {
-	if l == ShortSteps {
-		return normal / shortPart
+	switch {
+	case l.isSized():
+		return normal * int(l) / int(NormalSteps)
+	case l == markedShort:
+		return normal / 4
 	}
 	return normal
 }
 
-// Pace sets the length of the next steps, and the pause after one that leaves a backlog, in ms. Only the
-// goroutine that calls Maintenance may call it.
-func (m *Machine) Pace(length StepLength, pause int64) {
-	if length == ShortSteps && m.level < feature.BoundedSteps {
-		length = NormalSteps
+// within returns the nearest length in a range.
+func (l StepLength) within(shortest, longest StepLength) StepLength {
+	return min(max(l, shortest), longest)
+}
+
+// at returns the nearest length that a log of some level can have.
+func (l StepLength) at(level uint32) StepLength {
+	switch {
+	case level >= feature.SizedSteps:
+		return l.within(ShortestSteps, LongestSteps)
+	case l < NormalSteps && level >= feature.BoundedSteps:
+		return markedShort
+	case l > NormalSteps && level >= feature.KeyedStreams:
+		return markedLong
 	}
-	m.stepLength = length
+	return unmarked
+}
+
+// Pace sets the length of the next steps that maintain streams, and the pause after one that leaves a
+// backlog, in ms. Only the goroutine that calls Maintenance may call it.
+func (m *Machine) Pace(length StepLength, pause int64) {
+	m.timers.streamSteps = length
 	m.backlogPause.Store(pause)
 }
 
-// LeftBacklog reports whether the last internal command has left work that can wait for a pause.
-func (m *Machine) LeftBacklog() bool { return m.leftBacklog }
+// PaceExpiry is like Pace for the steps that delete expired keys.
+func (m *Machine) PaceExpiry(length StepLength) { m.timers.expirySteps = length }
 
-// streamStep is what "tend" logs before the name of a stream. It has the form
+// Leftover is the work that a step of maintenance has left.
+type Leftover struct {
+	Due     bool // some work is due already
+	Backlog bool // some work can wait for a pause
+}
+
+// Leftover returns what the last internal command has left.
+func (m *Machine) Leftover() Leftover { return m.leftover }
+
+// streamStep is what "tend" logs before the name of a stream: a list of named values, such as
+//
+//	db=0,length=16,consumer=512,from=2101-0,unreadable=1
+//
+// Before feature.SizedSteps it has the form
 //
 //	["!"] ["+" | "."] [[consumer] "/" [id] ":"] database
 type streamStep struct {
@@ -54,12 +94,6 @@ type streamStep struct {
 	unreadable bool // the leader could not load the cold entries for the step
 	resume     resumption
 }
-
-const (
-	unreadableMark = "!"
-	longMark       = "+"
-	shortMark      = "."
-)
 
 // resumption is where the work of an earlier step continues.
 type resumption struct {
@@ -76,38 +110,50 @@ func (r *resumption) checksFrom(consumer int) {
 }
 
 func (s streamStep) encode() []byte {
-	b := []byte([...]string{ShortSteps: shortMark, LongSteps: longMark}[s.length])
-	if r := s.resume; r != (resumption{}) {
-		if r.checks {
-			b = strconv.AppendInt(b, int64(r.consumer), 10)
-		}
-		b = append(b, '/')
-		if !r.from.IsZero() {
-			b = r.from.AppendText(b)
-		}
-		b = append(b, ':')
+	if !s.length.isSized() {
+		return s.encodeMarks()
 	}
-	return strconv.AppendInt(b, int64(s.db), 10)
+	b := fmt.Appendf(nil, "db=%d,length=%d", s.db, s.length)
+	if s.resume.checks {
+		b = fmt.Appendf(b, ",consumer=%d", s.resume.consumer)
+	}
+	if !s.resume.from.IsZero() {
+		b = s.resume.from.AppendText(append(b, ",from="...))
+	}
+	if s.unreadable {
+		b = append(b, ",unreadable=1"...)
+	}
+	return b
 }
 
 func parseStreamStep(arg []byte) (s streamStep, ok bool) {
-	var text string
-	text, s.unreadable = strings.CutPrefix(string(arg), unreadableMark)
-	if rest, long := strings.CutPrefix(text, longMark); long {
-		text, s.length = rest, LongSteps
-	} else if rest, short := strings.CutPrefix(text, shortMark); short {
-		text, s.length = rest, ShortSteps
+	if !bytes.Contains(arg, []byte("=")) {
+		return parseMarks(string(arg))
 	}
-	if resume, db, resumes := strings.Cut(text, ":"); resumes {
-		consumer, id, _ := strings.Cut(resume, "/")
-		position, err := strconv.ParseUint(consumer, 10, 31)
-		s.resume.consumer, s.resume.checks = int(position), err == nil
-		s.resume.from, _ = streams.ParseID([]byte(id), 0)
-		text = db
+	for pair := range strings.SplitSeq(string(arg), ",") {
+		var err error
+		switch name, value, _ := strings.Cut(pair, "="); name {
+		case "db":
+			s.db, err = strconv.Atoi(value)
+		case "length":
+			var n int
+			n, err = strconv.Atoi(value)
+			s.length = StepLength(n).within(ShortestSteps, LongestSteps)
+		case "consumer":
+			s.resume.checks = true
+			s.resume.consumer, err = strconv.Atoi(value)
+		case "from":
+			s.resume.from, _ = streams.ParseID([]byte(value), 0)
+		case "unreadable":
+			s.unreadable = true
+		default:
+			return s, false
+		}
+		if err != nil {
+			return s, false
+		}
 	}
-	var err error
-	s.db, err = strconv.Atoi(text)
-	return s, err == nil
+	return s, true
 }
 
 // unfinished holds the streams whose last step has left a pass unfinished. Snapshots omit it. Without an

@@ -63,6 +63,7 @@ func prepareBacklog(t *testing.T, level uint32, script string) *queueMachine {
 	}
 	m.now += 120_000
 	m.machine.Pace(commands.ShortSteps, 0)
+	m.machine.PaceExpiry(commands.ShortSteps)
 	return m
 }
 
@@ -174,15 +175,37 @@ func TestEarlierLevelKeepsItsSteps(t *testing.T) {
 	}
 }
 
-func TestMarksInTheLogStay(t *testing.T) {
-	var got []string
-	for _, name := range []string{"keys", "active consumers", "trimmed jobs", "pending entries"} {
-		got = append(got, prepareBacklog(t, feature.BoundedSteps, backlogs[name].prepare).allLogged()[:2]...)
+func TestStepsInTheLogKeepTheirForm(t *testing.T) {
+	for level, file := range map[uint32]string{feature.BoundedSteps: "steps.golden", feature.SizedSteps: "steps-9.golden"} {
+		var got []string
+		for _, name := range []string{"keys", "active consumers", "trimmed jobs", "pending entries"} {
+			got = append(got, prepareBacklog(t, level, backlogs[name].prepare).allLogged()[:2]...)
+		}
+		want, err := os.ReadFile("testdata/" + file)
+		must.OK(t, err)
+		if text := strings.Join(got, "\n") + "\n"; text != string(want) {
+			t.Errorf("at level %d, the log has\n%swant\n%s", level, text, want)
+		}
 	}
-	want, err := os.ReadFile("testdata/steps.golden")
-	must.OK(t, err)
-	if text := strings.Join(got, "\n") + "\n"; text != string(want) {
-		t.Errorf("the log has\n%swant\n%s", text, want)
+}
+
+// Every replica, and every later release, must end a logged step at the same item.
+func TestLoggedStepsKeepTheirLength(t *testing.T) {
+	const twoStreams = "each XQ.SCHEDULE jobs n# IN 1000 * k v\neach XQ.SCHEDULE other n# IN 1000 * k v"
+	for _, row := range []struct{ prepare, step, want string }{
+		{backlogs["keys"].prepare, "expire", "DBSIZE => 19000"},
+		{backlogs["keys"].prepare, "expire .", "DBSIZE => 19750"},
+		{backlogs["keys"].prepare, "expire length=64", "DBSIZE => 16000"},
+		{twoStreams, "tend .0 jobs .0 other", "XLEN jobs => 250\nXLEN other => 0"},
+		{twoStreams, "tend +0 jobs", "XLEN jobs => 1000"},
+		{twoStreams, "tend db=0,length=32 jobs", "XLEN jobs => 2000"},
+		{twoStreams, "tend db=0,length=32 jobs db=0,length=32 other", "XLEN jobs => 1500\nXLEN other => 500"},
+		{withEntries + "XQ.SET jobs COMPACTBY k", "tend db=0,length=2 jobs", `XQ.INFO jobs => "keys", 256,`},
+		{withEntries + "XQ.SET jobs COMPACTBY k", "tend db=0,length=1024 jobs", `XQ.INFO jobs => "keys", 1024,`},
+	} {
+		m := prepareBacklog(t, feature.Newest, row.prepare)
+		m.internal(row.step)
+		m.expect(t, row.want)
 	}
 }
 

@@ -87,7 +87,7 @@ type cronTimes map[scheduled.Cron]int64
 // (both length-prefixed), Since and the due time (both signed varints).
 type cronResolver struct {
 	now     int64
-	visited int // scheduled entries, of at most maxScheduled
+	left    int // scheduled entries that may still be visited, besides the first of each stream
 	seen    map[scheduled.Cron]bool
 	encoded []byte
 }
@@ -99,15 +99,15 @@ func (r *cronResolver) visit(s *keyspace.StreamValue) (found bool) {
 		return false
 	}
 	s.Scheduled().Ascend(math.MinInt64, "", func(e *scheduled.Entry) bool {
-		if e.At > r.now || r.visited >= maxScheduled {
+		if e.At > r.now {
 			return false
 		}
-		r.visited++
+		r.left--
 		if e.Cron != nil {
 			found = true
 			r.resolve(*e.Cron)
 		}
-		return true
+		return r.left > 0
 	})
 	return found
 }

@@ -8,12 +8,13 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
-// maxCheckedConsumers is how many consumers of a group one step checks. A larger group takes several.
+// maxCheckedConsumers is how many consumers of a group a step checks, unless it is a long one. A larger group takes several.
 const maxCheckedConsumers = 512
 
 // dropIdle deletes the consumers and groups of a stream that have been idle for longer than CONSUMERIDLE or GROUPIDLE. It returns the
 // time of the next check, or 0 for never. A consumer is kept as long as it owns pending entries; see keyspace.State.End.
 func dropIdle(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenance) (next int64) {
+	t.droppedConsumers = false
 	var names []string
 	s.EachGroup(func(group string, g *groups.Group) bool {
 		if g.Policy().LongestAway() > 0 {
@@ -37,7 +38,10 @@ func dropIdle(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenanc
 		next = min(next, t.left.soonest)
 	}
 	t.left.soonest = next
-	if t.left.checks {
+	switch {
+	case t.left.checks && t.droppedConsumers: // new consumers may arrive as fast
+		return c.Now
+	case t.left.checks:
 		return t.afterPause(c)
 	}
 	return max(next, c.Now+retainEvery) // one check handles everything that becomes due within this interval
@@ -63,8 +67,9 @@ func dropIdleOf(c *Call, name []byte, s *keyspace.StreamValue, group []byte, t *
 	seen := seenInSpan(c, s, group)
 	var idle []groups.ConsumerID
 	from, left := 0, math.MaxInt
+	limit := max(t.length.limit(maxCheckedConsumers), maxCheckedConsumers)
 	if c.Level >= feature.BoundedSteps && g.Consumers() > maxCheckedConsumers {
-		from, left = t.resume.consumer, maxCheckedConsumers
+		from, left = t.resume.consumer, limit
 	}
 	groups.EachConsumerFrom(g, from, func(id groups.ConsumerID) bool {
 		switch at := policy.ConsumerGoes(max(g.SeenTime(id), seen(g.Name(id)), c.LeaderSince)); {
@@ -76,10 +81,11 @@ func dropIdleOf(c *Call, name []byte, s *keyspace.StreamValue, group []byte, t *
 		left--
 		return left > 0
 	})
-	if left == 0 && from+maxCheckedConsumers < g.Consumers() {
-		t.left.checksFrom(from + maxCheckedConsumers - len(idle))
+	if left == 0 && from+limit < g.Consumers() {
+		t.left.checksFrom(from + limit - len(idle))
 	}
 	for _, id := range idle {
+		t.droppedConsumers = true
 		g.DeleteConsumer(id)
 		c.Notify(EventStream, "xgroup-delconsumer", name)
 	}

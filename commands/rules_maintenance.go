@@ -16,6 +16,8 @@ const (
 	rulesAfterError = 10_000
 	// keepUpEvery is after how many new entries XADD itself sorts them into sub-queues.
 	keepUpEvery = 256
+	// longestCold is the longest step whose cold entries the leader can load before it logs the step.
+	longestCold = 2 * NormalSteps
 )
 
 // nextRulesTick rounds a time up, so that one log entry serves many streams.
@@ -44,12 +46,21 @@ func groupRulesChanged(c *Call, key []byte, s *keyspace.StreamValue, g *groups.G
 }
 
 // rulesBudget returns the budget for the delivery rules of one among several streams.
-func rulesBudget(level uint32, length StepLength, among int) int {
+func rulesBudget(s *keyspace.StreamValue, level uint32, length StepLength, among int) int {
 	if level < feature.BoundedSteps {
 		return 2 * groups.StepBudget / among
 	}
-	divisors := [...]int{LongSteps: 1, NormalSteps: 2, ShortSteps: 16}
-	return groups.StepBudget / divisors[length] / among
+	switch {
+	case length == markedShort:
+		length = ShortSteps
+	case length == unmarked:
+		length = NormalSteps
+	case length == markedLong:
+		length = longestCold
+	case length > longestCold && s.Packed().Blocks > 0:
+		length, among = longestCold, min(among, maxMaintained)
+	}
+	return max(length, ShortSteps).limit(groups.StepBudget/2) / among
 }
 
 // groupBudget divides the budget of a stream among its groups.
@@ -59,7 +70,7 @@ func groupBudget(s *keyspace.StreamValue, budget int) int {
 
 // maintainRules runs a step for each group that has delivery rules. It returns when to run again, or 0 for never.
 func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMaintenance) (next int64) {
-	budget := rulesBudget(c.Level, t.length, t.streams)
+	budget := rulesBudget(s, c.Level, t.length, t.streams)
 	switch {
 	case upgradeGroups(c, key, s):
 		return c.Now // the leader loads cold entries for the next step

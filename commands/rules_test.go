@@ -163,7 +163,7 @@ func TestMaintenanceLoadsColdEntriesBeforeItIsLogged(t *testing.T) {
 	if a.machine.Missing(r, a.now) == nil {
 		t.Fatal("no pack is missing")
 	}
-	r.Args[1] = slices.Concat([]byte("!"), r.Args[1]) // as after a failed load
+	r.Args[1] = slices.Concat(r.Args[1], []byte(",unreadable=1")) // as after a failed load
 	loads := a.packer.Loads
 	if err := a.machine.ApplyInternal(r, 0); err != nil || a.packer.Loads != loads || a.machine.NextMaintenance() <= a.now {
 		t.Errorf("%d loads, the next maintenance at %d: %v", a.packer.Loads-loads, a.machine.NextMaintenance(), err)

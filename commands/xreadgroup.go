@@ -187,8 +187,12 @@ func seeConsumer(c *Call, g *groups.Group, key, group, name []byte) groups.Consu
 	id, ok := g.Consumer(name)
 	switch {
 	case !c.Applying:
-		if !c.Woken || g.Policy().LongestAway() > 0 { // the retry of a blocked read counts as activity only if the group has an idle timeout
-			c.noteSeen(key, group, name)
+		logged := c.Now
+		if ok {
+			logged = g.SeenTime(id)
+		}
+		if idle := g.Policy().LongestAway(); !c.Woken || idle > 0 { // the retry of a blocked read counts as activity only if the group has an idle timeout
+			c.noteSeen(key, group, name, logged, idle)
 		}
 	case !ok:
 		c.Notify(EventStream, consumerCreated, key)

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/syncx"
 )
 
@@ -44,6 +45,7 @@ type comparison struct {
 	program  string                               // Options.Program
 	send     func(to uint64, body ...[]byte) bool // Options.Send
 	logger   *slog.Logger
+	pacer    *pacer.Pacer // may be nil
 	group    *group
 	queue    *queue
 	state    *state
@@ -161,7 +163,10 @@ func (c *comparison) cutLocked(index uint64) {
 	view, h := c.state.machine.View(), hashed{sha256.New()}
 	h.Write(c.state.origins.appendTo(binary.AppendUvarint(nil, uint64(c.state.time))))
 	c.work.Go(func() {
-		if view.Snapshot(untilStopped{h, c.ending}) == nil {
+		began := time.Now()
+		err := view.Snapshot(untilStopped{h, c.ending})
+		c.pacer.Count(pacer.Digests, time.Since(began))
+		if err == nil {
 			c.broadcastDigest(index, h.Sum(nil))
 		}
 	})

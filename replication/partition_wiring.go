@@ -52,6 +52,7 @@ func (p *Partition) connect() {
 
 	p.maintenance = maintenance{state: &p.state, term: &p.term, queue: &p.queue, poke: syncx.NewSignal()}
 	p.comparison = comparison{
+		pacer: p.Pacer,
 		every: p.CompareEvery, program: p.Program, send: p.Send, logger: p.Logger, skipper: &p.skipper, divergence: divergence{file: p.Diverged},
 		group: &p.group, queue: &p.queue, state: &p.state, ready: &p.ready, snapshot: p.Snapshot, stores: &p.stores, transfer: p.TransferTo,
 		quarantine: quarantine{whole: p.Whole, fatal: p.Fatal}, barrier: p.readIndexer.barrier, work: &p.watched, stop: p.stop, ending: p.ending, poke: syncx.NewSignal(),

@@ -171,9 +171,10 @@ func (re *reader) sender(to Replier) func([]byte) bool {
 			re.long <- struct{}{}
 			began = time.Now()
 		}()
-		if runtime.GOMAXPROCS(0) <= fewCPUs {
-			time.Sleep(re.pacer.Step(pacer.LongReads, time.Since(began)))
+		if runtime.GOMAXPROCS(0) > fewCPUs {
+			defer re.pacer.Hurry(pacer.LongReads)()
 		}
+		time.Sleep(re.pacer.Step(pacer.LongReads, time.Since(began)))
 		return s.FillPart(part)
 	}
 }

@@ -244,6 +244,6 @@ func (n *Node) openCollector() error {
 		Addr:     func() string { return n.addrs.first() },
 		HTTPAddr: func() string { return n.http.addr() },
 	})
-	n.disk.Pacer.WatchScarcity(n.collector.Health.Scarce)
+	n.disk.Pacer.WatchScarcity(n.partitions.IsScarce)
 	return nil
 }

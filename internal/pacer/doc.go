@@ -7,15 +7,18 @@
 // A job does not rest while
 //
 //   - no client writes (Idle),
-//   - memory or disk space is scarce, if the job frees some,
+//   - memory or disk space is scarce (WatchScarcity), if the job frees some,
 //   - it has fallen behind the log (Run.Step), or
-//   - it is urgent, like a repair (jobs.go, Hurry).
+//   - somebody waits for it. Hurry is the only way to say so.
+//
+// Some jobs, such as repairs and timers, use no share and are only counted (jobs.go). Package
+// server/partitions/maintenance keeps the steps of timers short instead.
 //
 // Invariants:
 //
 //  1. No job starves: steps take turns in the order of their reports, and no rest exceeds one second.
-//  2. Urgent steps are counted, but use no share.
-//  3. Apply and replay call only NoteWrites and Count, which neither block nor return anything.
+//  2. Every step is counted. One that does not rest uses no share.
+//  3. Apply and replay call only NoteWrites, Load and Count, and their results never affect the state.
 //
 // A nil Pacer never delays a job. The package starts no goroutines.
 //

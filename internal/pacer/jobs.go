@@ -22,13 +22,15 @@ const (
 	LongReads
 	Packing
 	Timers
+	Archive
+	Digests
 	numJobs
 )
 
 type resource uint8
 
 const (
-	urgent resource = iota // the job uses no share
+	unpaced resource = iota // the job uses no share, and never rests
 	disk
 	apply
 	numResources
@@ -69,6 +71,8 @@ var jobs = [numJobs]traits{
 	LongReads:      {name: "long-reads", uses: apply, maxStep: time.Millisecond},
 	Packing:        {name: "packing"},
 	Timers:         {name: "timers"},
+	Archive:        {name: "archive"},
+	Digests:        {name: "digests"},
 }
 
 // String returns the job's name in metrics.

@@ -47,7 +47,7 @@ func New(now func() time.Time) *Pacer {
 	return p
 }
 
-// WatchScarcity sets the function that reports whether memory or disk space is nearly full. It must not block.
+// WatchScarcity sets the function that reports whether memory or disk space is scarce. It must not block.
 func (p *Pacer) WatchScarcity(scarce func() bool) { p.scarce.Store(&scarce) }
 
 func (p *Pacer) isScarce() bool {
@@ -55,17 +55,26 @@ func (p *Pacer) isScarce() bool {
 	return scarce != nil && (*scarce)()
 }
 
-// Hurry makes a job urgent until end is called.
+// Hurry lets a job run without rests, and in long steps, until end is called. Calls may overlap.
 func (p *Pacer) Hurry(job Job) (end func()) {
+	if p == nil {
+		return func() {}
+	}
 	p.hurried[job].Add(1)
 	return func() { p.hurried[job].Add(-1) }
 }
 
-func (p *Pacer) isUrgent(job Job) bool {
-	return jobs[job].uses == urgent || p.hurried[job].Load() > 0 || jobs[job].frees && p.isScarce()
+func (p *Pacer) isHurried(job Job) bool { return p != nil && p.hurried[job].Load() > 0 }
+
+// mayRest reports whether a job takes its turn with the others.
+func (p *Pacer) mayRest(job Job) bool {
+	if p == nil || jobs[job].uses == unpaced || p.isHurried(job) {
+		return false
+	}
+	return !jobs[job].frees || !p.isScarce()
 }
 
-// Count records a step that could not wait.
+// Count records work that no rest can follow, such as the last step of a job.
 func (p *Pacer) Count(job Job, took time.Duration) {
 	if p != nil {
 		p.worked[job].Add(int64(took))
@@ -75,7 +84,7 @@ func (p *Pacer) Count(job Job, took time.Duration) {
 // Step records a step that has just ended, and returns how long the job must rest.
 func (p *Pacer) Step(job Job, took time.Duration) time.Duration {
 	p.Count(job, took)
-	if p == nil || p.isUrgent(job) {
+	if !p.mayRest(job) {
 		return 0
 	}
 	rest := max(p.charge(&jobs[job], took), jobs[job].minRest)
@@ -119,7 +128,7 @@ func (p *Pacer) FreeInTurn(free func()) {
 
 // MayCollect reports whether the caller may now force a garbage collection, to find files that are unreachable.
 func (p *Pacer) MayCollect() bool {
-	if p == nil || p.isUrgent(Freeing) {
+	if !p.mayRest(Freeing) {
 		return true
 	}
 	p.mu.Lock()

@@ -99,7 +99,7 @@ func TestShares(t *testing.T) {
 		{"a backup counts twice", nil, jobs{pacer.Backups}, []float64{0.25}},
 		{"the shares are independent", nil, jobs{pacer.Snapshots, pacer.Migration}, []float64{0.5, 0.25}},
 		{"a logged step also costs a sync", func(n *node) { n.sync = 2 * ms }, jobs{pacer.Backlogs}, []float64{0.14}},
-		{"urgent jobs use no share", nil, jobs{pacer.Repairs, pacer.Timers, pacer.Snapshots}, []float64{1, 1, 0.5}},
+		{"unpaced jobs use no share", nil, jobs{pacer.Repairs, pacer.Timers, pacer.Snapshots}, []float64{1, 1, 0.5}},
 		{"without clients", idle, jobs{pacer.Snapshots, pacer.Backups, pacer.Backlogs}, []float64{1, 1, 1}},
 		{"slow syncs", slowSyncs, jobs{pacer.Snapshots, pacer.Migration}, []float64{0.125, 0.25}},
 		{"scarcity", func(n *node) { n.scarce = true }, jobs{pacer.Backups, pacer.Rewriting, pacer.Migration}, []float64{1, 1, 0.25}},

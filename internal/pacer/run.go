@@ -19,7 +19,7 @@ func (p *Pacer) Begin(job Job) Run { return Run{pacer: p, job: job, logged: p.re
 
 // Step is like Pacer.Step for a step of that many bytes. A run that is behind the log does not rest.
 func (r *Run) Step(took time.Duration, bytes int64) time.Duration {
-	r.Advance(bytes)
+	r.done += uint64(bytes)
 	if r.backlog() > 0 {
 		r.Count(took)
 		return 0
@@ -27,14 +27,11 @@ func (r *Run) Step(took time.Duration, bytes int64) time.Duration {
 	return r.pacer.Step(r.job, took)
 }
 
-// Advance records bytes that the run has processed.
-func (r *Run) Advance(bytes int64) { r.done += uint64(bytes) }
-
-// Count records a step that could not wait.
+// Count is like Pacer.Count.
 func (r *Run) Count(took time.Duration) { r.pacer.Count(r.job, took) }
 
-// IsFarBehind reports whether the run needs long steps to keep up with the log.
-func (r *Run) IsFarBehind() bool { return r.backlog() > farBehind }
+// NeedsLongSteps reports whether the job is hurried, or the run is far behind the log.
+func (r *Run) NeedsLongSteps() bool { return r.pacer.isHurried(r.job) || r.backlog() > farBehind }
 
 func (r *Run) backlog() uint64 {
 	due := jobs[r.job].lead * (r.pacer.readLog().Bytes - r.logged)

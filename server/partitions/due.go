@@ -62,7 +62,7 @@ func (s *Snapshotter) Due(pt *Partition) bool {
 // freesSpace reports whether a snapshot is due because a disk is nearly full.
 func (s *Snapshotter) freesSpace(pt *Partition) bool {
 	b := s.set.space.budget.Load()
-	if !b.tight() && !b.peersLow {
+	if !b.scarce() {
 		return false
 	}
 	next, kept := pt.snapshotSizes()
@@ -120,7 +120,7 @@ func (s *Snapshotter) takeMeta() error {
 		return nil
 	}
 	due := s.pinned(s.meta.Log, s.meta.Snapshots) > s.set.snapshotInterval()
-	if b := s.set.space.budget.Load(); s.disk.Log.SpaceErr() != nil || b.tight() || b.peersLow {
+	if b := s.set.space.budget.Load(); s.disk.Log.SpaceErr() != nil || b.scarce() {
 		// Measure from the second newest snapshot, because the log is retained from there. The newest snapshot is not a useful
 		// reference, because every restart appends entries after it.
 		due = s.disk.Log.BytesPinned(s.meta.Log.ID(), s.meta.Snapshots.SecondNewest()) > 0

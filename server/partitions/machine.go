@@ -1,7 +1,6 @@
 package partitions
 
 import (
-	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -12,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/server/host/memory"
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/partitions/fsm"
+	"github.com/millrace-io/millrace/server/partitions/maintenance"
 	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/server/routing"
 )
@@ -29,8 +29,8 @@ type stateMachine struct {
 	entry resp.Laps       // measures each entry
 	users *commands.Users // the node's users; nil except in partition 0
 
-	writes      int          // the commands of clients in the current entry
-	backlogStep atomic.Int64 // the duration of the steps that have left a backlog since the last pause was set
+	writes int // the commands of clients in the current entry
+	steps  *maintenance.Steps
 }
 
 var _ interface {
@@ -96,6 +96,14 @@ func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte)
 		s.remember(r)
 	}
 	return out, wait
+}
+
+// ranInternal records the duration of an internal command that this node has proposed.
+func (s *stateMachine) ranInternal(args [][]byte, took time.Duration) {
+	s.steps.Ran(args, took)
+	if string(args[0]) == commands.InternalExpire {
+		s.diagnostics.RecordExpiry(took)
+	}
 }
 
 // enqueuePacks queues the packs (blocks of cold entries) that an internal command has created for writing to disk. before holds the
@@ -179,12 +187,11 @@ func (s *stateMachine) Maintenance(timeMs int64, leads bool) *replication.Reques
 	if s.paused() {
 		return nil
 	}
-	maintenance := s.Commands.FlushSeen
+	next := s.Commands.FlushSeen
 	if leads {
-		s.pace()
-		maintenance = s.Commands.Maintenance
+		next = s.steps.Next
 	}
-	args := maintenance(timeMs)
+	args := next(timeMs)
 	if args == nil {
 		return nil
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/partitions/disk"
 	"github.com/millrace-io/millrace/server/partitions/fsm"
+	"github.com/millrace-io/millrace/server/partitions/maintenance"
 	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/server/routing/forward"
 	"github.com/millrace-io/millrace/storage/log"
@@ -93,6 +94,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 	m := &stateMachine{
 		Machine: fsm.Machine{Table: s.o.Table, Commands: pt.Machine, Batches: &s.batches},
 		set:     s, pt: pt, watcher: &pt.watcher, laps: new(resp.Laps), diagnostics: s.o.Diagnostics, memory: s.o.Memory, packStore: s.o.Disk.Packs,
+		steps: maintenance.NewSteps(pt.Machine, s.o.Disk.Pacer, time.Now),
 	}
 	pt.machine = m
 	if id == 0 {

@@ -79,6 +79,9 @@ func (b *spaceBudget) low() bool { return b.headroom() < 0 }
 // tight reports whether snapshots should free what they can, before growth is rejected.
 func (b *spaceBudget) tight() bool { return b.headroom() < b.margin }
 
+// scarce reports whether background work should free disk space, here or on another node, as soon as it can.
+func (b *spaceBudget) scarce() bool { return b.tight() || b.peersLow }
+
 // worthFreeing returns the least space for which snapshots are taken ahead of their schedule. It
 // bounds the write amplification, and is covered by the margin.
 func (b *spaceBudget) worthFreeing() int64 {
@@ -217,6 +220,11 @@ func (g *spaceGuard) estimateLocked() *spaceBudget {
 // Reserved returns the free space below which writes that add data are rejected.
 func (s *Set) Reserved() int64 { return s.space.budget.Load().reserved() }
 
+// IsScarce reports whether disk space is scarce, or memory is by the measure that the log uses.
+func (s *Set) IsScarce() bool {
+	return s.space.budget.Load().scarce() || commands.IsMemoryScarce(s.o.Memory.Used(), s.o.Memory.Max())
+}
+
 // PackSpace implements tiered.Node.
 func (s *Set) PackSpace() int64 {
 	b := s.space.budget.Load()
@@ -245,7 +253,7 @@ func (s *Set) CopySpace() tiered.Space {
 	if b.peersLow { // the full nodes store the new packs too, and their reports lag
 		rewrite = min(rewrite, min(b.margin/2, s.quorumCopySpace())-unwritten-s.Packer.Unused())
 	}
-	return tiered.Space{Compact: spare, Rewrite: rewrite, Scarce: b.tight() || b.peersLow}
+	return tiered.Space{Compact: spare, Rewrite: rewrite, Scarce: b.scarce()}
 }
 
 // quorumCopySpace returns how many bytes of rewritten packs a quorum of each partition can store. A

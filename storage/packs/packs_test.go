@@ -52,7 +52,7 @@ func pack(i, size int) (k packs.Key, ids, entries []byte) {
 }
 
 func write(s *packs.Store, size int, numbers ...int) ([]*packs.Record, error) {
-	w, err := s.Create(packs.Pace{Hurry: func() bool { return true }})
+	w, err := s.Create(packs.Pace{})
 	if err != nil {
 		return nil, err
 	}

@@ -18,8 +18,7 @@ const maxFileBytes = 64 << 20
 // Pace controls throttling and compression while a file is written.
 type Pace struct {
 	Job   pacer.Job
-	Alone bool        // there are no concurrent log writes, so do not throttle
-	Hurry func() bool // if set, reports whether to skip throttling now
+	Alone bool // there are no concurrent log writes, so do not throttle
 	// Compression, if set, returns the best algorithm that there is time for now.
 	Compression func() Compression
 }
@@ -51,7 +50,7 @@ func (s *Store) Create(pace Pace) (*Writer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create pack file: %w", err)
 	}
-	w.out = steps.Writer{File: f, Alone: pace.Alone, Run: s.pacer.Begin(pace.Job), Hurry: pace.Hurry}
+	w.out = steps.Writer{File: f, Alone: pace.Alone, Run: s.pacer.Begin(pace.Job)}
 	_ = w.out.Put(headerOf(format)) // errors are sticky, and Add returns them
 	return w, nil
 }

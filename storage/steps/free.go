@@ -25,7 +25,7 @@ func Free(f vfs.File, p *pacer.Pacer) error {
 	size, err := f.Size()
 	for short := int64(minFreed); size > minFreed && err == nil; {
 		step := short
-		if p.Load() != pacer.Light || run.IsFarBehind() {
+		if p.Load() != pacer.Light || run.NeedsLongSteps() {
 			step = maxFreed
 		}
 		var took time.Duration
@@ -39,6 +39,10 @@ func Free(f vfs.File, p *pacer.Pacer) error {
 		time.Sleep(run.Step(took, step))
 		short = min(max(step*int64(freeWithin)/int64(took+1), minFreed), maxFreed)
 	}
-	p.FreeInTurn(func() { err = errors.Join(err, f.Close()) })
+	p.FreeInTurn(func() {
+		began := time.Now()
+		err = errors.Join(err, f.Close())
+		run.Count(time.Since(began))
+	})
 	return err
 }

@@ -19,7 +19,7 @@ import (
 // twice as long again, and the latencies are no better.
 const step = 128 << 10
 
-// longStep is the write size of a file that is urgent, or far behind the log. Short steps cannot keep up with a full load.
+// longStep is the write size of a file whose job is hurried, or far behind the log. Short steps cannot keep up with a full load.
 const longStep = 4 << 20
 
 // longBuffers are reused, because a pack file may be no larger than one of them.
@@ -30,8 +30,6 @@ type Writer struct {
 	File  vfs.File
 	Alone bool // there are no concurrent log writes, so sync only once, at the end
 	Run   pacer.Run
-	// Hurry, if set, reports whether the next step must be a long one, and follow without a pause.
-	Hurry func() bool
 
 	buf     []byte // its capacity is the size of the next step
 	memory  []byte // backs buf; Go page-aligns a slice of this size
@@ -75,20 +73,19 @@ func (w *Writer) begin(size int) {
 // writeStep writes buf. Unless Alone is set, it bypasses the page cache, which saves CPU time, as the file will not be read soon. It
 // then pauses, leaving the disk to the log. Without the pause, the median XADD latency was 29 ms.
 func (w *Writer) writeStep() {
+	began, bytes := time.Now(), int64(len(w.buf))
 	if w.Alone {
 		w.wrote(w.File.WriteAt(w.buf, w.written))
-		return
-	}
-	began := time.Now()
-	w.Run.Advance(int64(len(w.buf)))
-	w.wrote(w.File.WriteSync(w.buf, w.written))
-	if w.Hurry != nil && w.Hurry() || w.Run.IsFarBehind() {
 		w.Run.Count(time.Since(began))
-		w.begin(longStep)
 		return
 	}
-	time.Sleep(w.Run.Step(time.Since(began), 0))
-	w.begin(step)
+	w.wrote(w.File.WriteSync(w.buf, w.written))
+	time.Sleep(w.Run.Step(time.Since(began), bytes))
+	if w.Run.NeedsLongSteps() {
+		w.begin(longStep)
+	} else {
+		w.begin(step)
+	}
 }
 
 // wrote records the result of writing buf.
@@ -99,6 +96,7 @@ func (w *Writer) wrote(n int, err error) {
 
 // Finish writes the rest and syncs the file. Whole pages bypass the page cache here, too.
 func (w *Writer) Finish() error {
+	began := time.Now()
 	switch {
 	case w.err != nil || len(w.buf) == 0:
 	case !w.Alone && len(w.buf)%vfs.DirectAlign == 0:
@@ -113,5 +111,6 @@ func (w *Writer) Finish() error {
 	if w.err == nil {
 		w.err = w.File.Sync()
 	}
+	w.Run.Count(time.Since(began))
 	return w.err
 }

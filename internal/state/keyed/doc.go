@@ -32,7 +32,7 @@
 //	          16 a group holds it back, 32 one held back the previous pass); next ID of the scan;
 //	          next and last ID of the pass; the names of both groups; entries that the pass has kept,
 //	          and its due time; end of the previous pass, and the pause after it; duplicates; number
-//	          of entries; entries added to the stream as of the last step
+//	          of entries; entries added to the stream that the steps so far have made up for
 //	entries   1 (byte), then up to 1024 times: ID with ms relative to the previous one, state (byte),
 //	          and unless it is a latest entry or an unripe tombstone, its tag (4 bytes, little endian)
 //	keys      2 (byte), then up to 1024 times in ascending order: key (16 bytes, big endian), ID

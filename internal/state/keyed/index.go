@@ -17,7 +17,7 @@ type Index struct {
 	complete   bool // all entries that should be are in the ledger
 	scan       scan
 	pass       pass
-	added      uint64 // the stream's EntriesAdded at the last step
+	added      uint64 // the stream's EntriesAdded at the last step, less those that a pass has yet to make up for
 	duplicates uint64
 }
 

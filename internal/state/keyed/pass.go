@@ -96,7 +96,7 @@ func (x *Index) run(st *Step, low, high state, visit func(place, entry) (more bo
 	for more := true; more; {
 		if !st.Budget.left() {
 			p.repeats = p.repeats || x.ledger.counts != before
-			x.added = st.Stream.EntriesAdded()
+			x.added = st.Stream.EntriesAdded() - st.Budget.unpaid()
 			return st.Now
 		}
 		at, ok := x.ledger.seek(p.from, low, high)

@@ -1,6 +1,7 @@
 package keyspace
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -74,8 +75,25 @@ func (d *DB) Forget(k *Key, now int64, limit int) int {
 // scheduleMaintenance updates the stream's position in the maintenance queue, or removes the stream if it needs no maintenance. s must
 // be writable.
 func (s *StreamValue) scheduleMaintenance() {
-	d := s.db
 	at, ok := s.nextMaintenance()
+	s.yielded = s.yielded && ok && at <= s.maintenanceAt
+	if !s.yielded {
+		s.queueMaintenance(at, ok)
+	}
+}
+
+// Yield ends a step of the stream's maintenance, and reports whether more is due. The stream is then
+// queued after all others that are due, however old its own work is.
+func (s *StreamValue) Yield(now int64) (due bool) {
+	at, ok := s.nextMaintenance()
+	s.yielded = ok && at <= now
+	s.queueMaintenance(max(at, now), ok)
+	return s.yielded
+}
+
+// queueMaintenance moves the stream to a time in the maintenance queue, or removes it unless ok is set.
+func (s *StreamValue) queueMaintenance(at int64, ok bool) {
+	d := s.db
 	if ok && at == s.maintenanceAt {
 		return
 	}
@@ -124,17 +142,27 @@ func (st *State) NextMaintenance() (ms int64, ok bool) {
 	return ms, ok
 }
 
-// Overdue calls fn for at most limit streams whose maintenance is due. Each of them needs a call of Forget.
+// Overdue calls fn for the streams whose maintenance is due, at most limit of them. Those that have
+// waited longest come first, whatever their database. Each of them needs a call of Forget.
 func (st *State) Overdue(now int64, limit int, fn func(db int, name string)) {
+	type overdue struct {
+		maintenanceItem
+		db int
+	}
+	var all []overdue
 	for _, d := range st.maintained {
-		trees.Of(d.maintenance).Scan(func(r maintenanceItem) bool {
-			if r.at > now || limit == 0 {
+		end := len(all) + limit
+		trees.Of(d.maintenance).Scan(func(item maintenanceItem) bool {
+			if item.at > now || len(all) == end {
 				return false
 			}
-			limit--
-			fn(d.index, r.name)
+			all = append(all, overdue{item, d.index})
 			return true
 		})
+	}
+	slices.SortStableFunc(all, func(a, b overdue) int { return cmp.Compare(a.at, b.at) })
+	for _, s := range all[:min(len(all), limit)] {
+		fn(s.db, s.name)
 	}
 }
 
@@ -158,5 +186,6 @@ func (s *StreamValue) ShiftTimes(ms, now int64) {
 	}
 	s.ProducersForWrite().Shift(ms)
 	s.requestedAt, s.freedAt = min(s.requestedAt, now), min(s.freedAt, now)
+	s.yielded = false
 	s.scheduleMaintenance()
 }

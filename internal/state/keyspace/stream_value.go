@@ -32,6 +32,7 @@ type StreamValue struct {
 	requestedAt   int64           // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64           // its time in the database's maintenance queue; 0 if it is not queued
 	freedAt       int64           // see RequestRetention; may differ between replicas
+	yielded       bool            // maintenanceAt must not move forward in the queue; see Yield
 	outdated      bool            // a group needs an upgrade
 	unordered     bool            // see State.HasUnordered
 	hasQueue      bool            // a group is a work queue
@@ -70,7 +71,7 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
 		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), names: s.names.Clone(),
 		index: s.index.Clone(), trimmedBelow: s.trimmedBelow, requestedAt: s.requestedAt, freedAt: s.freedAt,
-		unordered: s.unordered, hasQueue: s.hasQueue,
+		unordered: s.unordered, hasQueue: s.hasQueue, yielded: s.yielded,
 	}
 }
 

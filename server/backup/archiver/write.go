@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/broken"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/server/backup/archive"
 	"github.com/millrace-io/millrace/server/backup/chain"
 	"github.com/millrace-io/millrace/server/backup/standby"
@@ -56,7 +57,9 @@ func (j *job) keepWriting(ctx context.Context) {
 		case <-j.sampled:
 		}
 		for j.due() {
+			began := time.Now()
 			err := j.write(ctx)
+			j.o.Disk.Pacer.Count(pacer.Archive, time.Since(began))
 			j.noteFile(ctx, err)
 			if err != nil {
 				break

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
@@ -126,10 +127,13 @@ func (b *Backups) offer(states *checkpoint, fast bool, write func(io.Writer, *ch
 	from, to := io.Pipe()
 	open := &openBackup{from: from, end: time.AfterFunc(backupUnread, func() { b.close(id) })}
 	b.open[id] = open
-	p := b.newPace()
-	p.fast = fast
 	b.o.Logger.Info("backup started", "id", id, "pauses", !fast)
-	go func() { _ = to.CloseWithError(write(to, states, p)) }() // ends when the reader is closed, or the process exits
+	go func() { // ends when the reader is closed, or the process exits
+		if fast {
+			defer b.o.Disk.Pacer.Hurry(pacer.Backups)()
+		}
+		_ = to.CloseWithError(write(to, states, b.newPace()))
+	}()
 	return id
 }
 

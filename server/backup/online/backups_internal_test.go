@@ -37,7 +37,8 @@ func TestBackupPauses(t *testing.T) {
 		if d := took(p); d != 8*time.Millisecond {
 			t.Errorf("without memory for pauses 8 ms of work take %v", d)
 		}
-		fast := &pace{pacer: pacer.New(time.Now), fast: true}
+		fast := &pace{pacer: pacer.New(time.Now)}
+		defer fast.pacer.Hurry(pacer.Backups)()
 		fast.pacer.NoteWrites(2)
 		if d, counted := took(fast), fast.pacer.Usage()[pacer.Backups].Worked; d != 8*time.Millisecond || counted != d {
 			t.Errorf("in a fast backup, 8 ms of work take %v, and count as %v", d, counted)

@@ -15,7 +15,6 @@ const paceStep = 128 << 10
 // pace divides a backup into steps for the node's pacer.
 type pace struct {
 	pacer *pacer.Pacer
-	fast  bool      // the steps are only counted
 	bytes int       // bytes written since the last pause
 	began time.Time // when the current step began
 }
@@ -63,11 +62,7 @@ func (p *pace) step(bytes int, write func() error) error {
 	err := write()
 	p.bytes += bytes
 	if err == nil && p.bytes >= paceStep {
-		if took := time.Since(p.began); p.fast {
-			p.pacer.Count(pacer.Backups, took)
-		} else {
-			time.Sleep(p.pacer.Step(pacer.Backups, took))
-		}
+		time.Sleep(p.pacer.Step(pacer.Backups, time.Since(p.began)))
 		p.bytes, p.began = 0, time.Now()
 	}
 	return err

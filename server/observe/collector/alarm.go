@@ -116,6 +116,3 @@ func (h *Health) checkMemory(now time.Time) {
 		h.o.Logger.Info("memory use is no longer close to maxmemory", "used", used, "maxmemory", limit)
 	}
 }
-
-// Scarce reports whether the disk or the memory is nearly full.
-func (h *Health) Scarce() bool { return h.scarce.is() || h.space.is() }

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/syncx"
 )
 
@@ -24,9 +25,11 @@ func (s *Store) freeUnlinked(ctx context.Context) {
 			}
 			continue
 		}
-		if total > collected && (s.copySpace().Scarce || s.pacer.MayCollect()) {
+		if total > collected && s.pacer.MayCollect() {
 			collected = total
+			began := time.Now()
 			runtime.GC()
+			s.pacer.Count(pacer.Freeing, time.Since(began))
 		}
 		if s.files.FreeUnreachable(ctx) > 0 {
 			s.swept.Notify() // there is space for further copies

@@ -193,7 +193,7 @@ func (p *Packer) salvage(ctx context.Context, s *survey) {
 	w := &rewriter{Packer: p}
 	for r, plan := range s.salvage {
 		for len(plan) > 0 && r.partition.Leads() && ctx.Err() == nil && plan[0].bytes <= p.o.Node.CopySpace().Rewrite {
-			plan, _ = w.rewrite(ctx, r, plan, rewrittenAtOnce, false)
+			plan = w.rewriteAtOnce(ctx, r, plan)
 		}
 	}
 }

@@ -207,8 +207,10 @@ func (s *Store) handleFetchFile(ctx context.Context, from mesh.Identity, q fetch
 	if len(keys) == 0 {
 		return response, err
 	}
-	pace := packs.Pace{Job: pacer.PackFetches, Hurry: func() bool { return q.Hurry > 0 }}
-	tried, _, err := s.fetchIntoFile(ctx, keys, of.node, pace)
+	if q.Hurry > 0 {
+		defer s.pacer.Hurry(pacer.PackFetches)()
+	}
+	tried, _, err := s.fetchIntoFile(ctx, keys, of.node, packs.Pace{Job: pacer.PackFetches})
 	if err != nil && ctx.Err() == nil {
 		s.logger.Error("cannot write cold entries fetched from another node to disk", "code", "pack-write-failed", "err", err)
 	}

@@ -61,9 +61,9 @@ func (p *Packer) unreferenced() map[packs.Key]bool {
 
 // replaceFiles copies the live packs out of the files of a purge, and unlinks those.
 func (s *Store) replaceFiles(ctx context.Context, purge *packs.Purge) error {
-	pace := packs.Pace{Job: pacer.PackCompaction, Hurry: func() bool { return ctx.Err() != nil }}
+	defer s.hurryOnCancel(ctx)()
 	for purge.Left() != "" {
-		removed, err := purge.Compact(pace, min(s.copySpace().Compact, s.LargestFile()))
+		removed, err := purge.Compact(packs.Pace{Job: pacer.PackCompaction}, min(s.copySpace().Compact, s.LargestFile()))
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}

@@ -44,11 +44,12 @@ type queue struct {
 	failed    atomic.Pointer[error] // the error of the last write, or nil
 	more      syncx.Signal          // notified when there may be new packs or flushes
 
-	mu      sync.Mutex // guards the fields below
-	packs   []*streams.Pack
-	done    int // packs that have left the queue so far
-	flushes []flush
-	stopped bool
+	mu       sync.Mutex // guards the fields below
+	packs    []*streams.Pack
+	done     int // packs that have left the queue so far
+	flushes  []flush
+	stopped  bool
+	endHurry func() // ends the hurry that SetPace has begun, or is nil
 }
 
 // flush is a Flush call that waits until upTo packs have left the queue.
@@ -74,8 +75,18 @@ func (s *Store) Add(made []keyspace.NewPack) {
 // SetPace sets how fast packs are written, and the maximum bytes of packs per file. Their memory is freed only when the file is
 // complete.
 func (s *Store) SetPace(p Pace, fileBytes int64) {
-	s.queue.pace.Store(int32(p))
-	s.queue.fileBytes.Store(fileBytes)
+	q := &s.queue
+	q.pace.Store(int32(p))
+	q.fileBytes.Store(fileBytes)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	switch {
+	case p != Gentle && q.endHurry == nil:
+		q.endHurry = s.pacer.Hurry(pacer.PackWrites)
+	case p == Gentle && q.endHurry != nil:
+		q.endHurry()
+		q.endHurry = nil
+	}
 }
 
 // Overfull reports whether more packs wait to be written than fit in the current file and the next, plus minWaiting bytes.
@@ -91,6 +102,7 @@ func (s *Store) WriteError() error {
 
 // Flush blocks until all previously added packs are durable, or a write fails.
 func (s *Store) Flush() error {
+	defer s.pacer.Hurry(pacer.PackWrites)()
 	q := &s.queue
 	f := flush{result: make(chan error, 1)}
 	q.mu.Lock()
@@ -164,18 +176,9 @@ func (s *Store) write(ctx context.Context) {
 	}
 }
 
-func (s *Store) pace() packs.Pace {
-	q := &s.queue
-	return packs.Pace{
-		Job:         pacer.PackWrites,
-		Hurry:       func() bool { _, urgent, _ := q.peek(0); return urgent || Pace(q.pace.Load()) != Gentle },
-		Compression: s.compression,
-	}
-}
-
 // writeFile writes the first packs of the queue into one file, and returns their number.
 func (s *Store) writeFile(ctx context.Context) (n int, err error) {
-	f := newFile{store: s, pace: s.pace()}
+	f := newFile{store: s, pace: packs.Pace{Job: pacer.PackWrites, Compression: s.compression}}
 	var ids, entries []byte
 	for bytes := int64(0); !f.full(); n++ {
 		p := s.next(ctx, n)

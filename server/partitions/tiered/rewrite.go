@@ -50,14 +50,6 @@ type conditions struct {
 	scarce     bool // Space.Scarce
 }
 
-// urgent reports whether a pass must not rest, because memory or space is short.
-func (c conditions) urgent() bool { return c.fragmented || c.unpacks || c.scarce }
-
-// gentle reports whether a pass should take short steps.
-func (w *rewriter) gentle(now conditions) bool {
-	return !now.urgent() && w.store.pacer.Load() == pacer.Light
-}
-
 type passResult struct {
 	conditions
 	planned, rewritten bool
@@ -116,16 +108,18 @@ func (w *rewriter) due(now conditions) bool {
 
 // pass plans and executes the rewrites that are due.
 func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
-	began := time.Now()
-	level, _ := w.o.Node.Levels()
-	toMemory := now.unpacks || level < feature.SharedPacks
-	plans, sparse := w.plan(now, toMemory)
+	if now.fragmented || now.unpacks || now.scarce {
+		defer w.store.pacer.Hurry(pacer.Rewriting)()
+	}
+	began, run := time.Now(), w.store.pacer.Begin(pacer.Rewriting)
+	toMemory := w.rewritesToMemory(now)
+	plans, sparse := w.plan(now, w.isGentle(&run))
 	planning := time.Since(began)
+	run.Count(planning)
 	result := passResult{conditions: now, planned: sparse, pause: passShare * planning}
 	if !now.scarce {
 		result.pause = max(result.pause, passEvery)
 	}
-	run := w.store.pacer.Begin(pacer.Rewriting)
 	for r, plan := range plans {
 		result.planned = result.planned || len(plan) > 0
 		for len(plan) > 0 && ctx.Err() == nil {
@@ -133,17 +127,13 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 			if limit < min(plan[0].bytes, rewrittenAtOnce) || limit == 0 {
 				break
 			}
-			if w.gentle(now) && !run.IsFarBehind() {
+			if w.isGentle(&run) {
 				limit = min(limit, rewrittenGently)
 			}
 			var done bool
 			started := time.Now()
 			plan, done = w.rewrite(ctx, r, plan, limit, toMemory)
-			if now.urgent() {
-				run.Count(time.Since(started))
-			} else {
-				syncx.Sleep(ctx, run.Step(time.Since(started), limit))
-			}
+			syncx.Sleep(ctx, run.Step(time.Since(started), limit))
 			result.rewritten = result.rewritten || done
 		}
 	}
@@ -152,6 +142,17 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 		result.pause = 0
 	}
 	return result
+}
+
+// isGentle reports whether a pass should take short steps.
+func (w *rewriter) isGentle(run *pacer.Run) bool {
+	return !run.NeedsLongSteps() && w.store.pacer.Load() == pacer.Light
+}
+
+// rewritesToMemory reports whether a pass moves entries to memory instead of to new packs.
+func (w *rewriter) rewritesToMemory(now conditions) bool {
+	level, _ := w.o.Node.Levels()
+	return now.unpacks || level < feature.SharedPacks
 }
 
 // batchBytes returns about how much the next log entry of a pass may rewrite. A plan is abandoned when disk space becomes scarce.
@@ -168,7 +169,8 @@ func (w *rewriter) batchBytes(planned conditions) int64 {
 
 // plan returns the ranges to rewrite in each partition that this node leads, and whether any packs are sparse, even if
 // there is no space to rewrite them yet.
-func (w *rewriter) plan(now conditions, toMemory bool) (map[*Replica][]plannedRange, bool) {
+func (w *rewriter) plan(now conditions, gentle bool) (map[*Replica][]plannedRange, bool) {
+	toMemory := w.rewritesToMemory(now)
 	used, views := usage{}, map[*Replica]*keyspace.View{}
 	for _, r := range w.all() {
 		if r.Sums().Packs == 0 {
@@ -192,7 +194,7 @@ func (w *rewriter) plan(now conditions, toMemory bool) (map[*Replica][]plannedRa
 		maxBlocks = 1
 	}
 	maxBytes := int64(maxMerged)
-	if w.gentle(now) {
+	if gentle {
 		maxBytes = rewrittenGently
 	}
 	all := now.unpacks
@@ -245,6 +247,14 @@ func (w *rewriter) rewrite(ctx context.Context, r *Replica, plan []plannedRange,
 	}
 	w.noteProgress()
 	return plan, true
+}
+
+// rewriteAtOnce is like rewrite, for a long step outside a pass.
+func (w *rewriter) rewriteAtOnce(ctx context.Context, r *Replica, plan []plannedRange) (rest []plannedRange) {
+	began := time.Now()
+	rest, _ = w.rewrite(ctx, r, plan, rewrittenAtOnce, false)
+	w.store.pacer.Count(pacer.Rewriting, time.Since(began))
+	return rest
 }
 
 func repackRequest(ranges ...commands.PackRange) commands.Request {

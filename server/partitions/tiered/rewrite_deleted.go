@@ -166,7 +166,7 @@ func (w *rewriter) rewriteAll(ctx context.Context, r *Replica, dirty map[streams
 			if w.o.Node.CopySpace().Rewrite < plan[0].bytes { // other leaders write to this disk too
 				return errNoSpace
 			}
-			plan, _ = w.rewrite(ctx, r, plan, rewrittenAtOnce, false)
+			plan = w.rewriteAtOnce(ctx, r, plan)
 		}
 		if err := errors.Join(ctx.Err(), w.store.Flush()); err != nil {
 			return err

@@ -33,14 +33,28 @@ func (s *Store) scrub(ctx context.Context) {
 	}
 }
 
+// hurryOnCancel hurries the compaction of pack files from the end of ctx until stop is called, because
+// a copy cannot be interrupted.
+func (s *Store) hurryOnCancel(ctx context.Context) (stop func()) {
+	stopped := make(chan struct{}) // closed by stop
+	cancel := context.AfterFunc(ctx, func() {
+		defer s.pacer.Hurry(pacer.PackCompaction)()
+		<-stopped
+	})
+	return func() {
+		cancel()
+		close(stopped)
+	}
+}
+
 func (s *Store) compact(ctx context.Context) {
+	defer s.hurryOnCancel(ctx)()
 	for ctx.Err() == nil {
 		space, garbage := s.copySpace(), busyGarbage
 		if space.Scarce {
 			garbage = scarceGarbage
 		}
-		pace := packs.Pace{Job: pacer.PackCompaction, Hurry: func() bool { return ctx.Err() != nil }}
-		removed, err := s.files.Compact(pace, garbage, min(space.Compact, s.LargestFile()))
+		removed, err := s.files.Compact(packs.Pace{Job: pacer.PackCompaction}, garbage, min(space.Compact, s.LargestFile()))
 		if err != nil {
 			s.logger.Error("cannot reclaim the disk space of deleted cold entries", "code", "pack-write-failed", "err", err)
 		}

@@ -93,6 +93,7 @@ func open(store func(vfs.FS, string) (*packs.Store, error), fs vfs.FS, dir strin
 func (s *Store) SetPacer(p *pacer.Pacer) {
 	s.pacer = p
 	s.files.SetPacer(p)
+	s.SetPace(Hurried, 0)
 }
 
 // keepOpenFor limits how long a pack file stays open, so that an idle node holds no descriptors for them.
