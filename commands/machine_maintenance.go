@@ -165,8 +165,6 @@ type streamMaintenance struct {
 	share      stepBudget // what each stream adds to that
 	gone       []string   // groups of the current stream that were destroyed
 
-	droppedConsumers bool // the current stream has lost idle consumers
-
 	crons      cronTimes
 	unresolved *scheduled.Entry // an entry of the current stream whose rule the leader could not evaluate
 
@@ -212,7 +210,8 @@ func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
 			continue
 		}
 		c := m.applying(&Request{DBIndex: t.db}, nil)
-		t.left = unfinishedPass{soonest: m.unfinished.of(t.db, string(args[1])).soonest}
+		t.left = m.unfinished.of(t.db, string(args[1]))
+		t.left.resumption = resumption{}
 		maintainStream(c, args[1], t)
 		m.unfinished.set(t.db, args[1], t.left)
 		m.counts.add(c)

@@ -162,7 +162,8 @@ type unfinished map[blocking.Key]unfinishedPass
 
 type unfinishedPass struct {
 	resumption
-	soonest int64 // when the first of the consumers that were checked so far may be deleted
+	soonest   int64 // when the first of the consumers that were checked so far may be deleted
+	consumers int   // how many there were after the last step
 }
 
 // maxUnfinished bounds the elements that deleted and renamed streams leave behind.

@@ -14,18 +14,22 @@ const maxCheckedConsumers = 512
 // dropIdle deletes the consumers and groups of a stream that have been idle for longer than CONSUMERIDLE or GROUPIDLE. It returns the
 // time of the next check, or 0 for never. A consumer is kept as long as it owns pending entries; see keyspace.State.End.
 func dropIdle(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenance) (next int64) {
-	t.droppedConsumers = false
 	var names []string
+	arrived := -t.left.consumers
+	t.left.consumers = 0
 	s.EachGroup(func(group string, g *groups.Group) bool {
 		if g.Policy().LongestAway() > 0 {
 			names = append(names, group)
+			arrived += g.Consumers()
 		}
 		return true
 	})
 	for _, group := range names {
 		at := dropIdleOf(c, name, s, []byte(group), t)
-		if s.Group([]byte(group)) == nil {
+		if g := s.Group([]byte(group)); g == nil {
 			t.gone = append(t.gone, group)
+		} else {
+			t.left.consumers += g.Consumers()
 		}
 		if next == 0 || at != 0 && at < next {
 			next = at
@@ -39,7 +43,7 @@ func dropIdle(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenanc
 	}
 	t.left.soonest = next
 	switch {
-	case t.left.checks && t.droppedConsumers: // new consumers may arrive as fast
+	case t.left.checks && t.resume.checks && arrived >= maxCheckedConsumers/4: // with pauses, the pass might never end
 		return c.Now
 	case t.left.checks:
 		return t.afterPause(c)
@@ -85,7 +89,6 @@ func dropIdleOf(c *Call, name []byte, s *keyspace.StreamValue, group []byte, t *
 		t.left.checksFrom(from + limit - len(idle))
 	}
 	for _, id := range idle {
-		t.droppedConsumers = true
 		g.DeleteConsumer(id)
 		c.Notify(EventStream, "xgroup-delconsumer", name)
 	}

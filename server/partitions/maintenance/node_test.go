@@ -60,16 +60,16 @@ func (n *node) request(line string) commands.Request {
 	return r
 }
 
-func (n *node) begin() {
+func (n *node) begin(at time.Time) {
 	n.index++
-	n.machine.Begin(n.index, n.now.UnixMilli())
+	n.machine.Begin(n.index, at.UnixMilli())
 }
 
 // do applies the lines of a script, and returns the last reply.
 func (n *node) do(script string) string {
 	var reply []byte
 	for line := range strings.Lines(script) {
-		n.begin()
+		n.begin(n.now)
 		reply, _ = n.machine.Apply(n.request(line), 0, nil)
 		if strings.HasPrefix(string(reply), "-") {
 			n.t.Fatalf("%s: %s", line, reply)
@@ -114,11 +114,12 @@ func (n *node) items() int { return n.number("DBSIZE", "") + n.number("XLEN jobs
 // commit logs and applies an entry. clients applies their commands, and returns the number.
 func (n *node) commit(clients func() int) {
 	args := n.steps.Next(n.now.UnixMilli())
+	proposed := n.now // an entry gets its time before the sync
 	n.now = n.now.Add(n.sync)
 	n.log.Writes, n.log.Took = n.log.Writes+1, n.log.Took+n.sync
 	if args != nil {
 		before := n.items()
-		n.begin()
+		n.begin(proposed)
 		must.OK(n.t, n.machine.ApplyInternal(commands.Request{Args: args}, 0))
 		changed := n.items() - before
 		took := n.perItem * time.Duration(1+max(changed, -changed))

@@ -37,7 +37,7 @@ func TestEachJobKeepsUpOnASlowDisk(t *testing.T) {
 		left          func(n *node, sent int) int
 	}{
 		"keys":         {"", "SET key# v PX 100", reply("DBSIZE", "")},
-		"fields":       {"", "HSETEX h PX 100 FIELDS 1 f# v", func(n *node, _ int) int { return fieldsOf(n, "h") }},
+		"fields":       {"", "HSETEX h# PX 100 FIELDS 1 f v", reply("DBSIZE", "")},
 		"delayed jobs": {"", "XQ.SCHEDULE jobs n# IN 100 * k v", notAdded},
 		"delayed jobs in many streams": {"", "XQ.SCHEDULE jobs% n# IN 100 * k v", func(n *node, sent int) int {
 			for i := range 1000 {
@@ -69,14 +69,6 @@ func TestEachJobKeepsUpOnASlowDisk(t *testing.T) {
 	}
 }
 
-// fieldsOf counts expired fields too.
-func fieldsOf(n *node, hash string) int {
-	now := n.now
-	defer func() { n.now = now }()
-	n.now = now.Add(-time.Hour)
-	return n.number("HLEN "+hash, "")
-}
-
 func TestIdleConsumersAreDeletedAsFastAsTheyArrive(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, oneGoroutine)
 	const rate = 2000
@@ -97,7 +89,7 @@ func TestTimersKeepUpBeforeTheLevelIsRaised(t *testing.T) {
 	}
 }
 
-// Short steps have half the throughput that this load needs.
+// Steps of the first target duration have less throughput than this load needs.
 func TestStepsLengthenWhileWorkIsLeft(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, oneGoroutine)
 	n := newNode(t, feature.Newest, ms)
