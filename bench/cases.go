@@ -30,7 +30,7 @@ func cases() []*testCase {
 	all = append(all, pubsubCases()...)
 	all = append(all, besideCases()...)
 	all = append(all, pauseCases(0)...)
-	all = append(all, slowDiskCase())
+	all = append(all, slowDiskCase(), slowTimersCase())
 	all = append(all, stallCases()...)
 	all = append(all, memoryCases()...)
 	all = append(all, restartCases()...)

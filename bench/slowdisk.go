@@ -18,7 +18,8 @@ import (
 const (
 	slowSync        = 5 * time.Millisecond
 	slowDiskWriters = 8
-	slowDiskReads   = 1000 // per second
+	slowDiskReads   = 1000   // per second
+	slowTimersRate  = 10_000 // per second
 )
 
 // slowDiskCase measures whether a read waits for the syncs of other connections.
@@ -35,6 +36,42 @@ func slowDiskCase() *testCase {
 		},
 		measure: (*job).readsBesideWrites,
 	}
+}
+
+// slowTimersCase measures whether timers keep up on a slow disk.
+func slowTimersCase() *testCase {
+	return &testCase{
+		name:  "beside/slow-timers",
+		title: fmt.Sprintf("%d TTLs and as many delayed jobs a second for 10 s, each sync takes 20 ms more, fsync always", slowTimersRate),
+		mode:  always, syncDelay: 20 * time.Millisecond, fresh: true, rounds: 3,
+		metrics: []metric{
+			{name: "keys left", unit: "keys", lower: true, limit: slowTimersRate},
+			{name: "jobs left", unit: "jobs", lower: true, limit: slowTimersRate},
+		},
+		measure: (*job).timersLeft,
+	}
+}
+
+func (j *job) timersLeft() ([]float64, error) {
+	const depth, batchesPerSecond = 2 * slowTimersRate / 10, 10
+	c, err := load.Dial(j.addr)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	batches := j.scaled(10 * batchesPerSecond)
+	err = loadgen.OpenLoop(batches, batchesPerSecond, func(batch int, _ time.Time) error {
+		return c.Pipeline(depth, depth, func(i int) []byte {
+			name := fmt.Sprint(batch, ":", i)
+			if i%2 == 0 {
+				return load.Command("SET", name, "v", "PX", "100")
+			}
+			return load.Command("XQ.SCHEDULE", j.key, name, "IN", "100", "*", "f", "v")
+		})
+	}, c.Flush)
+	keys, keysErr := j.do("DBSIZE")
+	added, addedErr := j.do("XLEN", j.key)
+	return []float64{float64(keys.Int), float64(batches*depth/2 - int(added.Int))}, errors.Join(err, keysErr, addedErr)
 }
 
 // startOnSlowDisk starts a server whose syncs are delayed. The disk is released when the process exits.
