@@ -86,11 +86,11 @@ func (s *seenTimes) due() int64 {
 	return s.flushAt
 }
 
-// precedesTimers reports whether the times must be logged before a step that may check for idleness.
-func (s *seenTimes) precedesTimers(now int64) bool {
+// isOverdue reports whether the log could show a consumer as idle that has a buffered time.
+func (s *seenTimes) isOverdue() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.buffered) > 0 && (s.overdue || s.flushAt <= now || len(s.buffered) >= maxSeen)
+	return len(s.buffered) > 0 && s.overdue
 }
 
 // shift adds ms to the buffered times.

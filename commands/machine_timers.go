@@ -1,6 +1,10 @@
 package commands
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/groups"
+)
 
 // A partition has one maintenance command in flight at a time. Its timers take turns, so that a
 // steady load on one does not starve another.
@@ -43,7 +47,7 @@ func (m *Machine) due(now int64) [][]byte {
 		return m.FlushSeen(now)
 	}
 	// Reads go first, or a consumer that polls would count as idle. But a timer waits only once for them.
-	if hasWaited := at <= m.timers.readsLoggedAt; !hasWaited && m.seen.precedesTimers(now) {
+	if hasWaited := at <= m.timers.readsLoggedAt; !hasWaited && m.readsGoFirst(now) {
 		return m.seenCommand()
 	}
 	if which == expiryTimer {
@@ -53,6 +57,27 @@ func (m *Machine) due(now int64) [][]byte {
 		return change
 	}
 	return m.streamsDue(now)
+}
+
+// readsGoFirst reports whether the buffered reads are due, or a stream that is due may check for idleness
+// under a limit that was set after a read.
+func (m *Machine) readsGoFirst(now int64) (first bool) {
+	if due := m.seen.due(); due != 0 && due <= now {
+		return true
+	}
+	if !m.seen.isOverdue() {
+		return false
+	}
+	m.state.Overdue(now, max(maxStreams(m.timers.streamSteps), maxCronStreams), func(db int, name string) {
+		k, _ := m.state.DB(db).Get([]byte(name), now)
+		if s := streamOf(k); s != nil && !first {
+			s.EachGroup(func(_ string, g *groups.Group) bool {
+				first = g.Policy().LongestAway() > 0
+				return !first
+			})
+		}
+	})
+	return first
 }
 
 // nextTimer returns the timer whose turn it is, and since when it is due. The time is 0 if none is due.
