@@ -1723,7 +1723,7 @@ type Retention struct {
 	CompactBy *string `protobuf:"bytes,9,opt,name=compact_by,json=compactBy,proto3,oneof" json:"compact_by,omitempty"`
 	// With compact_by, the age below which no entry is compacted. Default: 10 minutes.
 	CompactAfterMs *int64 `protobuf:"varint,10,opt,name=compact_after_ms,json=compactAfterMs,proto3,oneof" json:"compact_after_ms,omitempty"`
-	// With compact_by, the name of a field that marks an entry's key as deleted, unless it is empty, 0, false or null.
+	// With compact_by, the name of a field that marks an entry's key as deleted, unless it is empty, 0, false, null or the like.
 	Tombstone     *string `protobuf:"bytes,11,opt,name=tombstone,proto3,oneof" json:"tombstone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
