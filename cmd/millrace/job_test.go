@@ -210,7 +210,7 @@ func TestKeyedStreams(t *testing.T) {
 		{"", 1, "stream get q \x1b", `has no entry with k="\x1b"`},
 		{"", 0, "stream info q", "keys 3 tombstones 0 replaced 1"},
 		{"", 1, "dlq redrive q -g g --filter k=*", "redrove 1 dead letter, but the server keeps 1,"},
-		{"", 1, "dlq redrive q -g g", "the same value of k, the dead letter is obsolete"},
+		{"", 1, "dlq redrive q -g g", "the same value of k, or retention has deleted that key, the dead letter is obsolete"},
 		{"", 1, "stream set q --unique-by k", "--unique-by cannot be combined with --compact-by: unset the stream's --compact-by first"},
 		{"", 0, "stream set q --unique-by k --unset compact-by", "Changed"},
 		{"", 0, "produce q --from " + os.DevNull, "open job has absorbed"},
