@@ -2,7 +2,7 @@ import type { Connection } from './connection.js'
 import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, needingUpgrade, textOf } from './errors.js'
 import type { Lease } from './job.js'
 import { type Command, field } from './resp.js'
-import { type GroupSettings, groupWords, retentionWords } from './settings.js'
+import { type GroupSettings, groupWords, limitsThatDeleteKeys, retentionWords } from './settings.js'
 import { parseSettings } from './status.js'
 
 const DEFAULT_ACK_WAIT = 30_000
@@ -22,12 +22,11 @@ export class Group {
   #exclusive = false
   readonly #named: GroupSettings
   readonly #words: string[]
-  readonly #retention: string[]
 
   constructor(readonly stream: string, readonly name: string, named: GroupSettings) {
-    this.#named = { ...named }
     this.#words = groupWords(named)
-    this.#retention = retentionWords(named)
+    retentionWords(named) // rejects invalid options at once
+    this.#named = { ...named, retention: named.retention && { ...named.retention } }
   }
 
   /** Whether all jobs are in one order. */
@@ -48,8 +47,8 @@ export class Group {
         await this.#alter(connection, ['GROUP', this.name, ...words])
       }
       this.#created = false
-      if (this.#retention.length > 0) { // only now, since ACKED protects the jobs of existing groups
-        await this.#alter(connection, this.#retention)
+      if (this.#named.retention) { // only now, since ACKED protects the jobs of existing groups
+        await this.#alterStream(connection, info.streamSettings)
       }
       await this.refresh(connection)
     } catch (error) {
@@ -76,6 +75,17 @@ export class Group {
     }
   }
 
+  async #alterStream(connection: Connection, stored: Map<string, Buffer[]>): Promise<void> {
+    const retention = { ...this.#named.retention }
+    const skipped = limitsThatDeleteKeys(retention, stored)
+    if (skipped.length > 0) {
+      console.warn(`millrace: worker of "${this.stream}": the stream is compacted, so retention skips ${skipped.join(', ')}, ` +
+        'which would delete the latest values of keys; remove that from the options, or set it with XQ.ALTER if you intend that')
+    }
+    skipped.forEach(name => delete retention[name])
+    await this.#alter(connection, retentionWords({ ...this.#named, retention }))
+  }
+
   async #alter(connection: Connection, words: Command): Promise<void> {
     try {
       await connection.send(['XQ.ALTER', this.stream, ...words])
@@ -87,7 +97,7 @@ export class Group {
         const dead = String(words[words.indexOf('DEADLETTER') + 2])
         error.message += `: the worker also needs write access to the dead-letter queue "${dead}"`
       }
-      if (words === this.#retention && this.#named.retention?.uniqueBy !== undefined) {
+      if (words[0] !== 'GROUP' && this.#named.retention?.uniqueBy !== undefined) {
         throw needingUpgrade('the option uniqueBy', error, 7)
       }
       const option = (['history', 'historyBytes'] as const).find(name => this.#named[name] !== undefined)
@@ -148,6 +158,6 @@ export class Group {
     const [group] = field(reply, 'groups') as unknown[][]
     const settings = new Map(parseSettings(group))
     const used = field(group, 'deliveries') !== 0 || field(group, 'pending') !== 0
-    return { settings, used }
+    return { settings, used, streamSettings: new Map(parseSettings(reply)) }
   }
 }

@@ -38,7 +38,7 @@ export interface GroupSettings {
   historyBytes?: number
   /** Deletes a consumer that has not read for this many milliseconds. For a new group: one hour. */
   consumerIdle?: number
-  /** Limits of the stream, which apply to all its groups. */
+  /** Limits of the stream, which apply to all its groups. A compacted stream gets none that would delete its keys. */
   retention?: Retention
   /** On a topic, confirms that `rate`, `maxInFlight`, `refuse` and `refuseBytes` count per shard. */
   perShard?: boolean
@@ -118,6 +118,15 @@ export function retentionWords({ retention, perShard }: GroupSettings): string[]
   }
   const acked = checkFlag('acked', retention.acked) ?? true
   return [...words, ...acked ? ['ACKED'] : ['UNSET', 'ACKED']]
+}
+
+/** Returns the limits that are new to a compacted stream, or lower than its own. They would delete its keys. */
+export function limitsThatDeleteKeys(retention: Retention, stored: Map<string, Buffer[]>): (keyof Retention)[] {
+  if (!stored.has('COMPACTBY')) {
+    return []
+  }
+  return (['maxLen', 'maxAge', 'maxBytes'] as const).filter(name =>
+    (retention[name] ?? Infinity) < Number(stored.get(name.toUpperCase())?.[0].toString() ?? Infinity))
 }
 
 function wordsOf(table: Table, options: object, perShard?: boolean): string[] {

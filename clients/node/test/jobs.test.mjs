@@ -267,6 +267,22 @@ describe('handlers', concurrently, () => {
     assert.match(String(await send('XQ.INFO', 'capped')), /MAXLEN,1000,UNIQUEBY,doc/)
   })
 
+  test('retention deletes no keys of a compacted stream', async t => {
+    const warn = t.mock.method(console, 'warn', () => {})
+    for (const [i, [stored, retention, want, skipped]] of [
+      ['', { maxAge: 1, maxLen: 0, maxBytes: 1, refuse: 9 }, 'ACKED REFUSE 9', 'maxLen, maxAge, maxBytes'],
+      ['MAXLEN 5 MAXAGE 7000', { maxLen: 4, maxAge: 8000 }, 'MAXLEN 5 MAXAGE 8000 ACKED', 'maxLen'],
+      ['MAXLEN 5', { maxLen: 5 }, 'MAXLEN 5 ACKED'],
+    ].entries()) {
+      const name = `compacted-${i}`
+      await send('XQ.SET', name, ...`COMPACTBY sku ${stored}`.trim().split(' '))
+      await startWorker(t, name, { retention }).worker.ready
+      assert.equal((await send('XQ.INFO', name))[9].join(' ').split(' COMPACTBY')[0], want)
+      const warning = warn.mock.calls.map(call => call.arguments[0]).find(text => text.includes(name))
+      assert.equal(warning?.match(/skips (.*), which/)[1], skipped)
+    }
+  })
+
   test('a job continues the trace of its producer, unless it recurs', async t => {
     const spans = []
     trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [{ onStart() {}, onEnd: span => spans.push(span) }] }))

@@ -141,6 +141,20 @@ class SettingsTest(Case):
         stream, _ = await self.settings_after(retention=millrace.Retention(unique_by="doc"))
         self.assertEqual(stream, "MAXLEN 1000 UNIQUEBY doc")
 
+    async def test_retention_deletes_no_keys_of_a_compacted_topic(self):
+        db.execute_command("XQ.TOPIC", self.name, "SHARDS", 2, "KEY", "sku")
+        for stored, retention, want, skipped in [
+            ("", {"max_age": 1, "max_len": 0, "max_bytes": 1}, "ACKED", "max_len, max_age, max_bytes"),
+            ("MAXLEN 5 MAXAGE 7000", {"max_len": 4, "max_age": 8}, "MAXLEN 5 MAXAGE 8000 ACKED", "max_len"),
+            ("MAXLEN 5", {"max_len": 5}, "MAXLEN 5 ACKED", None),
+        ]:
+            self.log.clear()
+            db.execute_command("XQ.SET", self.name, "COMPACTBY", "sku", *stored.split(), "PERSHARD")
+            stream, _ = await self.settings_after(retention=millrace.Retention(**retention), per_shard=True)
+            self.assertEqual(stream.split(" COMPACTBY")[0], want)
+            warned = [line.split("skips ")[1].split(", which")[0] for line in self.log]
+            self.assertEqual(warned, [skipped] if skipped else [])
+
     async def test_existing_group_gets_no_consumer_idle(self):
         db.xgroup_create(self.name, "workers", mkstream=True)
         stream, group = await self.settings_after(retention=millrace.Retention(max_age=60, acked=False))

@@ -1,6 +1,7 @@
 """The commands of one consumer in a consumer group."""
 
 import asyncio
+import logging
 import os
 import re
 import socket
@@ -15,6 +16,8 @@ from ._job import Job, check_name, decode
 from ._link import Link
 from ._resp import Command, checked, pairs
 from ._settings import Settings, parse_settings
+
+log = logging.getLogger("millrace")
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
@@ -39,6 +42,7 @@ class Group:
         has_hash_tag = re.match(r"[^{]*\{[^}]+\}", stream)
         self._dead_letter = f"{stream}.dead" if has_hash_tag else f"{{{stream}}}.dead"
         self._is_creating = False  # also while an outage interrupts join
+        self._stream_settings: dict[bytes, list[bytes]] = {}
         self.ack_wait = 0.0
         self.max_attempts = 0
         self.has_job_records = False  # from feature level 6 on
@@ -94,8 +98,16 @@ class Group:
         return True
 
     async def _alter_stream(self) -> None:
+        options, skipped = self._settings.retention_for(self._stream_settings)
+        if skipped:
+            log.warning(
+                "stream %r is compacted, so retention skips %s, which would delete the latest values of keys; "
+                "remove that from the options, or set it with XQ.ALTER if you intend that",
+                self._stream,
+                ", ".join(skipped),
+            )
         try:
-            await self._reads.call(["XQ.ALTER", self._stream, *self._settings.retention])
+            await self._reads.call(["XQ.ALTER", self._stream, *options])
         except redis.ResponseError as error:
             if "UNIQUEBY" in self._settings.retention and is_unsupported(error):
                 raise needs_upgrade("the option unique_by", "0.7") from error
@@ -123,7 +135,9 @@ class Group:
 
     async def load_rules(self) -> bool:
         """Reads the settings that concern a worker. Returns whether the group has never delivered a job."""
-        info = pairs(pairs(await self._rules.call(["XQ.INFO", self._stream, self._name]))[b"groups"][0])
+        stream = pairs(await self._rules.call(["XQ.INFO", self._stream, self._name]))
+        self._stream_settings = dict(parse_settings(stream[b"settings"]))
+        info = pairs(stream[b"groups"][0])
         settings = dict(parse_settings(info[b"settings"]))
         self.ack_wait = int(settings.get(b"ACKWAIT", [0])[0]) / 1000
         self.order_by = decode(settings[b"ORDERBY"][0]) if b"ORDERBY" in settings else None

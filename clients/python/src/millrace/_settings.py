@@ -11,7 +11,7 @@ from ._resp import Command
 
 @dataclass(frozen=True, kw_only=True)
 class Retention:
-    """Limits of the stream. None keeps the value on the server."""
+    """Limits of the stream. None keeps the value on the server. A compacted stream gets none that would delete keys."""
 
     max_len: int | None = None
     max_age: Duration | None = None
@@ -139,7 +139,18 @@ class Settings:
         check(isinstance(retention, Retention | None), "retention", "a millrace.Retention", retention)
         confirmation = {"per_shard": per_shard or None}
         self._options = _words(options | confirmation)
-        self.retention = () if retention is None else _words(vars(retention) | confirmation)
+        self._retention = {} if retention is None else vars(retention) | confirmation
+        self.retention = _words(self._retention)
+
+    def retention_for(self, stored: dict[bytes, list[bytes]]) -> tuple[Command, list[str]]:
+        """Returns the options for a stream, and the skipped limits, which would delete keys of a compacted one."""
+        skipped = []
+        for name in ("max_len", "max_age", "max_bytes") if b"COMPACTBY" in stored else ():
+            value = self._retention.get(name)
+            current = stored.get(name.replace("_", "").upper().encode())
+            if value is not None and (current is None or _CONVERTERS[name](name, value) < int(current[0])):
+                skipped.append(name)
+        return _words(self._retention | dict.fromkeys(skipped)), skipped
 
     def options(self, current_dead_letter: str) -> Command:
         """Returns the options of XQ.ALTER."""
