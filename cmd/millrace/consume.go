@@ -23,7 +23,8 @@ func newConsume() *cobra.Command {
 		"missing. With --exec, run a program for each. It receives the entry as JSON on\n" +
 		"standard input, and JOB_ID, JOB_ATTEMPT, JOB_STREAM and JOB_GROUP in its\n" +
 		"environment. Exit status 0 acknowledges the job, 65 fails it permanently, and\n" +
-		"any other retries it. Only the settings that flags name are changed."
+		"any other retries it. With --exec, a new group is a work queue. In an existing\n" +
+		"one, only the settings that flags name are changed."
 	o := consume.Options{Prints: true, Batch: 100, Concurrency: 1, ClaimAfter: 30 * time.Second, Drain: 25 * time.Second}
 	var program consume.Program
 	flags := c.own.Flags
@@ -45,6 +46,7 @@ func newConsume() *cobra.Command {
 			return err
 		}
 		o.Stream, o.Handle = args[0], consume.Print(c.OutOrStdout(), format())
+		var ackWait time.Duration
 		switch {
 		case len(args) > 1 && c.ArgsLenAtDash() != 1:
 			return usageError{fmt.Errorf("unexpected argument %q: the arguments of a program follow --", args[1])}
@@ -55,6 +57,7 @@ func newConsume() *cobra.Command {
 			program.Args, program.Stream, program.Group = append([]string{*path}, args[1:]...), o.Stream, o.Group
 			program.Stdout, program.Stderr = c.OutOrStdout(), c.ErrOrStderr()
 			o.Handle, o.Prints, o.Batch, o.StoresResults = program.Handle, false, 1, program.Result
+			ackWait = max(o.ClaimAfter, time.Millisecond)
 		case len(args) > 1 || o.Concurrency > 1 || program.Timeout > 0 || program.Result || program.Progress:
 			return usageError{errors.New("--concurrency, --timeout, --result, --progress and arguments need --exec")}
 		case client.IsPipe(c.OutOrStdout()):
@@ -62,7 +65,8 @@ func newConsume() *cobra.Command {
 		}
 		return c.connected(func(s *client.Session) error {
 			c.outlastOutages(s)
-			if err := (&admin.Admin{Session: s, Confirm: c.confirm}).Join(c.Context(), o.Stream, o.Group, change); err != nil {
+			a := admin.Admin{Session: s, Confirm: c.confirm}
+			if err := a.Join(c.Context(), o.Stream, o.Group, change, ackWait); err != nil {
 				return err
 			}
 			ctx, hurry, stop := twoInterrupts(c.Context())

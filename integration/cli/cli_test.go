@@ -181,7 +181,7 @@ func TestCLIChangesNoMoreThanItSays(t *testing.T) {
 				sh.Error(list, err)
 			}
 		}
-		if err := a.Join(ctx, "s", "g", admin.Settings{Set: []display.Text{"BATCH", "5"}}); err == nil || sh.Do("XINFO GROUPS s") != "[]" {
+		if err := a.Join(ctx, "s", "g", admin.Settings{Set: []display.Text{"BATCH", "5"}}, 0); err == nil || sh.Do("XINFO GROUPS s") != "[]" {
 			sh.Error(err, sh.Do("XINFO GROUPS s"))
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -57,36 +58,78 @@ func (a *Admin) undoCreate(ctx context.Context, stream, group string, cause erro
 	return cause
 }
 
-// Join prepares a group for a worker, who need not be allowed to create it.
-func (a *Admin) Join(ctx context.Context, stream, group string, settings Settings) error {
+// Join prepares a group for a worker, who need not be allowed to create it. A worker that retries
+// jobs passes an ackWait, which makes a new group a work queue: retention and the order of a
+// compacted stream do not protect the retries of a plain group.
+func (a *Admin) Join(ctx context.Context, stream, group string, settings Settings, ackWait time.Duration) error {
+	created, err := a.createOrSet(ctx, stream, group, settings)
+	if err == nil && ackWait > 0 {
+		err = a.ensureQueue(ctx, stream, group, ackWait, created)
+	}
+	if err == nil && created {
+		a.Server.Notify(fmt.Sprintf("Created group %q at the start of stream %q.", group, stream))
+	}
+	return err
+}
+
+// ensureQueue makes a new group a work queue. On a compacted stream, it rejects a group that stays plain.
+func (a *Admin) ensureQueue(ctx context.Context, stream, group string, ackWait time.Duration, created bool) error {
+	reply := a.Do(ctx, "XQ.INFO", stream, group)
+	if errcode.IsUnknown(reply.Err()) { // Redis
+		return nil
+	}
+	info := xqreply.InfoOf(reply.Val())
+	g, _ := info.Group(group)
+	if _, isQueue := queueopts.Get(g.Settings, "ACKWAIT"); isQueue || reply.Err() != nil {
+		return reply.Err()
+	}
+	_, compacted := queueopts.Get(info.Settings, "COMPACTBY")
+	unused := g.Deliveries == 0 && g.Pending == 0 // perhaps another worker has just created it
+	if created || (compacted && unused) {
+		valid := queueopts.Group.Find("ACKWAIT").Values[0]
+		ms := min(max(ackWait.Milliseconds(), valid.Min), valid.Max)
+		err := a.sendChange(ctx, Settings{Set: []display.Text{"ACKWAIT", display.Text(fmt.Sprint(ms))}}, stream, "GROUP", group)
+		if !errcode.Is(err, errcode.NoPerm) && !errcode.IsUnknown(err) && !errcode.IsBelowLevel(err) {
+			return err
+		}
+		a.Server.Notify(fmt.Sprintf("Warning: group %q is no work queue, so retention can delete its unfinished jobs: %v", group, err))
+	}
+	if compacted {
+		return fmt.Errorf("stream %q is compacted, and a retry in the plain group %q could apply an old value after a newer one: "+
+			"pass --ack-wait to make the group a work queue", stream, group)
+	}
+	return nil
+}
+
+// createOrSet applies the settings to a group, which it creates if necessary.
+func (a *Admin) createOrSet(ctx context.Context, stream, group string, settings Settings) (created bool, _ error) {
 	if !settings.IsEmpty() {
 		_, err := a.describeQueue(ctx, stream, group)
 		if errors.Is(err, client.ErrNoStream) || errors.Is(err, errNoGroup) {
 			err = a.checkNewGroup(ctx, stream, group, settings.clone())
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
 	}
 	err := a.Do(ctx, "XGROUP", "CREATE", stream, group, 0, "MKSTREAM").Err()
 	if errcode.Is(err, errcode.BusyGroup, errcode.NoPerm, errcode.OOM, errcode.Misconf) {
 		_, failed := a.SetGroup(ctx, stream, group, settings)
 		if errors.Is(failed, client.ErrNoStream) || errors.Is(failed, errNoGroup) {
-			return fmt.Errorf("create group %q: %w", group, err)
+			return false, fmt.Errorf("create group %q: %w", group, err)
 		}
-		return failed
+		return false, failed
 	}
 	if err != nil {
-		return err
+		return false, err
 	}
 	// Killed workers leave their consumers behind. Redis lacks the setting, and the user may lack the right.
 	_ = a.sendChange(ctx, Settings{Set: []display.Text{"CONSUMERIDLE", "3600000"}}, stream, "GROUP", group)
 	unasked := Admin{Session: a.Session, Confirm: func(string) error { return nil }}
 	if _, err := unasked.SetGroup(ctx, stream, group, settings); err != nil {
-		return a.undoCreate(ctx, stream, group, err)
+		return false, a.undoCreate(ctx, stream, group, err)
 	}
-	a.Server.Notify(fmt.Sprintf("Created group %q at the start of stream %q.", group, stream))
-	return nil
+	return true, nil
 }
 
 // SetGroup changes the settings of a group.
