@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
@@ -81,6 +82,45 @@ import (
 func main() { panic(syscall.Exec(%q, os.Args, os.Environ())) }
 `
 
+// announcedBreaks lists the tests of the last release that assert what the changelog has since
+// changed on purpose. Today's suites have their successors. Empty the list at each release.
+var announcedBreaks = []struct{ file, test, reason string }{
+	{
+		"node/test/package.test.mjs", "deduplicates a job with a delay of 0",
+		"an add with an ID and a delay of 0 returns that ID, and is no duplicate of an add without a delay",
+	},
+	{
+		"node/test/package.test.mjs", "retries a delayed job before its due time, but not after",
+		"a delayed add with an ID is retried after its due time too, instead of reporting an unknown outcome",
+	},
+	{
+		"node/test/typed.test.mjs", "runs a delayed job once if it is added again after it is done",
+		"add cannot reuse the ID of a delayed job within the deduplication window",
+	},
+	{
+		"python/tests/test_typed.py", "test_delayed_job_runs_once_if_it_is_added_again_after_it_is_done",
+		"add cannot reuse the ID of a delayed job within the deduplication window",
+	},
+	{"python/tests/test_package.py", "test_bad_arguments_add_nothing", "add accepts a negative delay"},
+}
+
+// skipAnnouncedBreaks disables those tests in the release's directory clients.
+func skipAnnouncedBreaks(t *testing.T, clients string) {
+	for _, b := range announcedBreaks {
+		enabled, disabled := "test('"+b.test+"',", "test.skip('"+b.test+"',"
+		if filepath.Ext(b.file) == ".py" {
+			enabled, disabled = "def "+b.test+"(", "def skipped_"+b.test+"("
+		}
+		path := filepath.Join(clients, b.file)
+		source := string(must.Get(os.ReadFile(path))(t))
+		if n := strings.Count(source, enabled); n != 1 {
+			t.Fatalf("the release's %s has %d tests named %q, want 1", b.file, n, b.test)
+		}
+		must.OK(t, os.WriteFile(path, []byte(strings.Replace(source, enabled, disabled, 1)), 0o600))
+		t.Logf("skipping %q: %s", b.test, b.reason)
+	}
+}
+
 // The release's tests, drivers and Go library run with today's binary and today's Node and Python packages.
 func TestScenariosOfTheLastRelease(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "builds and runs the tests of the last release")
@@ -90,6 +130,7 @@ func TestScenariosOfTheLastRelease(t *testing.T) {
 		mustRun(t, "", "cp", "-R", filepath.Join("../..", path), filepath.Join(dir, path))
 	}
 	mustRun(t, dir+"/clients/node", "npm", "run", "build")
+	skipAnnouncedBreaks(t, dir+"/clients")
 	main := dir + "/cmd/millrace"
 	for _, file := range must.Get(filepath.Glob(main + "/*.go"))(t) {
 		must.OK(t, os.Remove(file))
