@@ -122,7 +122,7 @@ func TestJetStreamSourceMustMatchItsStream(t *testing.T) {
 		{"all", "typo.>", false},
 		{"all", "bills orders.eu orders.eu.paid.>", false},
 	} {
-		source, err := streams[row.stream].Subscribe(t.Context(), messaging.Subscription{Topics: strings.Fields(row.topics), Group: "g", Lease: time.Minute})
+		source, err := streams[row.stream].Subscribe(t.Context(), messaging.Subscription{Topics: strings.Fields(row.topics), Group: row.topics, Lease: time.Minute})
 		if err == nil {
 			must.OK(t, source.Close())
 		}

@@ -15,14 +15,15 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
 )
 
 // Broker is a connection to Millrace or Redis. Set its fields before first use.
 type Broker struct {
 	// Remember is the deduplication window: how long the server remembers a message ID, so that publishing it again adds nothing. 0
-	// means the server's default of 100 s. The maximum is 30 days, or 1 day in Redis. Give all publishers of a topic
-	// the same value, because a change makes the server forget the topic's IDs.
+	// means the server's default of 100 s. The maximum is 30 days, or 1 day in Redis. The broker never
+	// shortens the window of an existing topic. Extending it makes the server forget the topic's IDs.
 	Remember time.Duration
 	// MaxLen, MaxAge, MaxBytes, Refuse and RefuseBytes are the fields of TopicSettings, for every topic
 	// that the broker publishes to, except those of Configure and of typed jobs. They replace a topic's
@@ -271,9 +272,24 @@ func millis(d time.Duration) int64 {
 	return d.Milliseconds()
 }
 
+// setDeduplication only raises the limits of an existing topic: other publishers may rely on them,
+// and any change clears the remembered IDs.
 func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic string) error {
 	if !has.idempotent || b.Remember <= 0 {
 		return nil
 	}
-	return b.onStream(ctx, topic, []any{"XCFGSET", topic, "IDMP-DURATION", int64(b.window() / time.Second), "IDMP-MAXSIZE", has.maxIDMPSize})
+	reply, err := b.client.Do(ctx, "XINFO", "STREAM", topic).Result()
+	if err != nil && !errcode.Is(err, errcode.NoSuchKey, errcode.NoPerm) {
+		return err
+	}
+	info, wanted := redisconn.FieldsOf(reply), int64(b.window()/time.Second)
+	seconds := info.Int("idmp-duration")
+	if seconds > wanted {
+		b.warnOnce("the topic keeps its deduplication window, which is longer than Remember; use XCFGSET to shorten it",
+			topic, "window", time.Duration(seconds)*time.Second)
+	}
+	if seconds >= wanted && info.Int("idmp-maxsize") >= int64(has.maxIDMPSize) {
+		return nil
+	}
+	return b.onStream(ctx, topic, []any{"XCFGSET", topic, "IDMP-DURATION", max(seconds, wanted), "IDMP-MAXSIZE", has.maxIDMPSize})
 }

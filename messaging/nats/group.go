@@ -1,22 +1,32 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"log/slog"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/millrace-io/millrace/messaging"
 )
 
 // nameSanitizer replaces the characters that are invalid in a consumer name.
 var nameSanitizer = strings.NewReplacer(".", "_", "*", "_", ">", "_", " ", "_", "/", "_", "\\", "_")
 
+// listWithin bounds the listing of consumers. A denied request gets no reply.
+const listWithin = 5 * time.Second
+
+func fullName(group string, topics []string) string { return group + "-" + strings.Join(topics, "-") }
+
 // join finds the group's durable consumer, or creates it. It sets the consumer's lease to that of this member.
 func (m *member) join(ctx context.Context) error {
-	full := m.s.Group + "-" + strings.Join(m.s.Topics, "-")
+	full := fullName(m.s.Group, m.s.Topics)
 	name := nameSanitizer.Replace(full)
 	consumer, err := m.stream.Consumer(ctx, name)
 	if err == nil && !m.ours(&consumer.CachedInfo().Config) { // taken by another group whose name differs only in replaced characters
@@ -24,6 +34,9 @@ func (m *member) join(ctx context.Context) error {
 		_, _ = h.Write([]byte(full)) // never fails
 		name = fmt.Sprintf("%s-%x", name, h.Sum64())
 		consumer, err = m.stream.Consumer(ctx, name)
+	}
+	if errors.Is(err, jetstream.ErrConsumerNotFound) {
+		consumer, err = m.findByTopics(ctx)
 	}
 	switch {
 	case errors.Is(err, jetstream.ErrConsumerNotFound):
@@ -52,9 +65,81 @@ func (m *member) join(ctx context.Context) error {
 
 // ours reports whether a consumer belongs to the group. Version 0.2.0 did not store the group's name in it.
 func (m *member) ours(c *jetstream.ConsumerConfig) bool {
-	topics := c.FilterSubjects
+	return slices.Equal(topicsOf(c), m.s.Topics) && (c.Description == "" || c.Description == m.s.Group)
+}
+
+func topicsOf(c *jetstream.ConsumerConfig) []string {
 	if c.FilterSubject != "" {
-		topics = []string{c.FilterSubject}
+		return []string{c.FilterSubject}
 	}
-	return slices.Equal(topics, m.s.Topics) && (c.Description == "" || c.Description == m.s.Group)
+	return c.FilterSubjects
+}
+
+// findByTopics returns the group's newest consumer that has the member's topics in any order. It fails
+// if the group reads only some of them, because a new consumer would replay or skip their messages.
+func (m *member) findByTopics(ctx context.Context) (jetstream.Consumer, error) {
+	all, err := m.consumersOfGroup(ctx)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, func(a, b *jetstream.ConsumerInfo) int { return b.Created.Compare(a.Created) })
+	wanted := slices.Sorted(slices.Values(m.s.Topics))
+	for _, c := range all {
+		if slices.Equal(slices.Sorted(slices.Values(topicsOf(&c.Config))), wanted) {
+			return m.stream.Consumer(ctx, c.Name)
+		}
+	}
+	for _, c := range all {
+		if c.Delivered.Consumer == 0 && c.NumPending == 0 { // nothing to replay or skip
+			continue
+		}
+		topics := topicsOf(&c.Config)
+		for _, topic := range topics {
+			if slices.ContainsFunc(wanted, func(other string) bool { return overlap(topic, other) }) {
+				return nil, messaging.Permanent(fmt.Errorf("group %q has a position for the topics %q, which a change to %q would lose: "+
+					"read further topics with another consumer or route, or first change the filter subjects of the JetStream consumer %q",
+					m.s.Group, topics, m.s.Topics, c.Name))
+			}
+		}
+	}
+	return nil, jetstream.ErrConsumerNotFound
+}
+
+// consumersOfGroup returns the group's durable consumers, or none if the user may not list them.
+func (m *member) consumersOfGroup(ctx context.Context) (found []*jetstream.ConsumerInfo, _ error) {
+	listing, cancel := context.WithTimeout(ctx, listWithin)
+	defer cancel()
+	list := m.stream.ListConsumers(listing)
+	for c := range list.Info() {
+		legacy := c.Config.Description == "" && c.Name == nameSanitizer.Replace(fullName(m.s.Group, topicsOf(&c.Config)))
+		if legacy || c.Config.Description == m.s.Group {
+			found = append(found, c)
+		}
+	}
+	err := list.Err()
+	subject := jetstream.DefaultAPIPrefix + "CONSUMER.LIST." + m.b.config.Name
+	if err != nil && denies(m.b.core.nc.LastError(), "Publish", []string{subject}) {
+		cmp.Or(m.s.Logger, slog.Default()).Warn("cannot check whether the group has a position for other topics",
+			"group", m.s.Group, "denied", subject)
+		return nil, nil
+	}
+	return found, err
+}
+
+// overlap reports whether two filters share a subject. Redrive reads a dead-letter topic under the
+// name of the group, so a wildcard does not count as covering one.
+func overlap(a, b string) bool {
+	if strings.HasSuffix(a, ".dead") != strings.HasSuffix(b, ".dead") {
+		return false
+	}
+	x, y := strings.Split(a, "."), strings.Split(b, ".")
+	for i := range min(len(x), len(y)) {
+		if x[i] == ">" || y[i] == ">" {
+			return true
+		}
+		if x[i] != y[i] && x[i] != "*" && y[i] != "*" {
+			return false
+		}
+	}
+	return len(x) == len(y)
 }
