@@ -16,20 +16,28 @@ type Steps struct {
 
 	expiry, streams stride
 	proposed        time.Time     // when Next returned the step that is in flight, or zero
+	yieldsUntil     time.Time     // see yieldFor
 	backlog         time.Duration // of the steps that have left a backlog since the last pause was set
 }
+
+// yieldFor is the pause under a light load after a step that leaves work that is due. Without it every
+// command of a client would wait for a step. It does not grow with the steps, so they still catch up.
+const yieldFor = time.Millisecond
 
 // NewSteps returns the Steps of a machine. The pacer may be nil.
 func NewSteps(m *commands.Machine, p *pacer.Pacer, now func() time.Time) *Steps {
 	return &Steps{machine: m, pacer: p, now: now}
 }
 
-// Next returns the leader's next internal command at a time of the partition's clock, or nil if none is due.
+// Next returns the leader's next internal command at a time of the partition's clock, or nil if none is due yet.
 func (s *Steps) Next(timeMs int64) [][]byte {
+	load, now := s.pacer.Load(), s.now()
+	if load == pacer.Light && now.Before(s.yieldsUntil) {
+		return nil
+	}
 	// The pause follows the next step, but is for the previous one, whose duration is known.
 	rest := s.pacer.Step(pacer.Backlogs, s.backlog)
 	s.backlog = 0
-	load, now := s.pacer.Load(), s.now()
 	s.machine.Pace(s.streams.next(load, now), (rest + time.Millisecond - 1).Milliseconds())
 	s.machine.PaceExpiry(s.expiry.next(load, now))
 	args := s.machine.Maintenance(timeMs)
@@ -56,6 +64,9 @@ func (s *Steps) Ran(args [][]byte, took time.Duration) {
 	now := s.now()
 	ran := step{ended: now, took: took, waited: now.Sub(s.proposed) - took, leftWork: left.Due}
 	s.proposed = time.Time{}
+	if left.Due {
+		s.yieldsUntil = now.Add(yieldFor)
+	}
 	switch {
 	case commands.MaintainsStreams(args):
 		s.streams.record(ran, s.pacer.Load())

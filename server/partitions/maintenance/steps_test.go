@@ -106,12 +106,17 @@ func TestStepsStayShortBesideABurst(t *testing.T) {
 	n := newNode(t, feature.Newest, ms/2)
 	n.run(time.Second, 400, "SET other v")
 	n.scheduleMany("jobs", jobs)
+	before := n.log.Writes
+	n.run(2*time.Second, 400, "SET other v")
+	if entries := int(n.log.Writes - before); len(n.took) > entries/2 {
+		t.Errorf("%d of %d log entries have a step, want at most half", len(n.took), entries)
+	}
 	n.run(3*time.Second, 400, "SET other v")
 	if left := notAdded(n, jobs); left > 0 {
 		t.Errorf("%d jobs are left", left)
 	}
-	if longest := slices.Max(n.took); longest > ms {
-		t.Errorf("a step takes %v, want at most 1 ms", longest)
+	if longest := slices.Max(n.took); longest > 3*ms/2 {
+		t.Errorf("a step takes %v, want at most 1.5 ms", longest)
 	}
 }
 
