@@ -163,7 +163,9 @@ func TestKeyedJobsRunAfterEachRequest(t *testing.T) {
 		operate := func() {
 			oneOf(s.jobQueue, setRules, setRules,
 				func() { clear(owed[s.moveGroup(s.pick("0", "$"))]) },
-				func() { s.do("XQ.SET jobs %s", s.pick("", "MAXLEN 0 ACKED", "MAXAGE 500 ACKED", "MAXLEN 1", "MAXAGE 500")) },
+				func() {
+					s.do("XQ.SET jobs %s", s.pick("", "MAXLEN 0 ACKED", "MAXAGE 500 ACKED", "MAXLEN 1", "MAXAGE 500"))
+				},
 				func() {
 					s.do("XQ.ALTER jobs ACKED UNSET UNIQUEBY") // or the plain groups would hold nothing
 					request()

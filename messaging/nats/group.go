@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/subjects"
 )
 
 // nameSanitizer replaces the characters that are invalid in a consumer name.
@@ -129,17 +130,5 @@ func (m *member) consumersOfGroup(ctx context.Context) (found []*jetstream.Consu
 // overlap reports whether two filters share a subject. Redrive reads a dead-letter topic under the
 // name of the group, so a wildcard does not count as covering one.
 func overlap(a, b string) bool {
-	if strings.HasSuffix(a, ".dead") != strings.HasSuffix(b, ".dead") {
-		return false
-	}
-	x, y := strings.Split(a, "."), strings.Split(b, ".")
-	for i := range min(len(x), len(y)) {
-		if x[i] == ">" || y[i] == ">" {
-			return true
-		}
-		if x[i] != y[i] && x[i] != "*" && y[i] != "*" {
-			return false
-		}
-	}
-	return len(x) == len(y)
+	return strings.HasSuffix(a, ".dead") == strings.HasSuffix(b, ".dead") && subjects.Overlap(a, b)
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/subjects"
 	"github.com/millrace-io/millrace/messaging/nats"
 )
 
@@ -49,7 +49,7 @@ func (j jetStream) checkTopics(ctx context.Context, topics []string) error {
 		return nil // such a stream can hold messages with any subject
 	}
 	for _, topic := range topics {
-		if slices.ContainsFunc(config.Subjects, func(subject string) bool { return overlap(subject, topic) }) {
+		if slices.ContainsFunc(config.Subjects, func(subject string) bool { return subjects.Overlap(subject, topic) }) {
 			return nil
 		}
 	}
@@ -60,18 +60,4 @@ func (j jetStream) checkTopics(ctx context.Context, topics []string) error {
 		}
 	}
 	return messaging.Permanent(fmt.Errorf("topics %v match no subject of stream %s, whose subjects are %v", topics, j.name, config.Subjects))
-}
-
-// overlap reports whether some subject matches both patterns.
-func overlap(a, b string) bool {
-	x, y := strings.Split(a, "."), strings.Split(b, ".")
-	for i := range min(len(x), len(y)) {
-		if x[i] == ">" || y[i] == ">" {
-			return true
-		}
-		if x[i] != y[i] && x[i] != "*" && y[i] != "*" {
-			return false
-		}
-	}
-	return len(x) == len(y)
 }
