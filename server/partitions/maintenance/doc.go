@@ -7,8 +7,8 @@
 //
 // Invariants:
 //
-//  1. Work that is due waits 1 ms between steps under a light load, and otherwise not at all. Backlogs wait
-//     as the node's pacer says.
+//  1. Work that is due waits up to 1 ms between steps under a light load, and otherwise not at all.
+//     Backlogs wait as the node's pacer says.
 //  2. A step is at most twice as long as the previous one of its kind, or has the first length for the load.
 //  3. The result affects only what the leader proposes. Apply reads the length from the log entry.
 //

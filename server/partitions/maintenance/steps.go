@@ -16,13 +16,16 @@ type Steps struct {
 
 	expiry, streams stride
 	proposed        time.Time     // when Next returned the step that is in flight, or zero
-	yieldsUntil     time.Time     // see yieldFor
+	yieldsUntil     time.Time     // see maxYield
 	backlog         time.Duration // of the steps that have left a backlog since the last pause was set
 }
 
-// yieldFor is the pause under a light load after a step that leaves work that is due. Without it every
-// command of a client would wait for a step. It does not grow with the steps, so they still catch up.
-const yieldFor = time.Millisecond
+// Under a light load, a pause follows a step that leaves work that is due. Without it every command of a
+// client would wait for a step. It stops growing with the steps, so they still catch up.
+const (
+	yieldFactor = 4 // times the step's duration
+	maxYield    = time.Millisecond
+)
 
 // NewSteps returns the Steps of a machine. The pacer may be nil.
 func NewSteps(m *commands.Machine, p *pacer.Pacer, now func() time.Time) *Steps {
@@ -65,7 +68,7 @@ func (s *Steps) Ran(args [][]byte, took time.Duration) {
 	ran := step{ended: now, took: took, waited: now.Sub(s.proposed) - took, leftWork: left.Due}
 	s.proposed = time.Time{}
 	if left.Due {
-		s.yieldsUntil = now.Add(yieldFor)
+		s.yieldsUntil = now.Add(min(yieldFactor*took, maxYield))
 	}
 	switch {
 	case commands.MaintainsStreams(args):
