@@ -19,6 +19,7 @@ import (
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 )
@@ -81,6 +82,7 @@ func TestProtectedModeRejectsForwardedRequests(t *testing.T) {
 
 // The test is not parallel, because it measures the allocations of the process.
 func TestRequestOfTinyFieldsIsRejectedBeforeItIsDecoded(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "the gate's race build has no inlining, without which iterators allocate")
 	const size, maxMemory = 10 << 20, 128 << 20
 	runtime.GC()
 	p := start(t, newDisk(), servertest.OnHTTP("127.0.0.1:0"), func(c *config.Config) { c.MaxMemory = maxMemory })

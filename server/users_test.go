@@ -233,10 +233,10 @@ func TestUsersRecordFormat(t *testing.T) {
 	must.OK(t, storage.WriteAtomic(disk, servertest.DataDir, usersRecordName, golden))
 	p := start(t, disk)
 	dial(t, p).Must(t, "ACL SETUSER bob on") // rewrites the record
+	must.OK(t, p.stop(t))
 	if got := p.usersRecord.stored; !bytes.Equal(got, bytes.TrimSpace(golden)) {
 		t.Errorf("the record is\n%s\nwant\n%s", got, golden)
 	}
-	must.OK(t, p.stop(t))
 	must.OK(t, storage.WriteAtomic(disk, servertest.DataDir, usersRecordName, golden[:20]))
 	wantMentions(t, "a start with a damaged record", launch(t, disk, servertest.Config()).wait(t), usersRecordName, "delete the file")
 }
