@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -53,6 +54,9 @@ func (q *jobQueue) randomRules() (r jobRules, options string) {
 	}
 	if r.exclusive {
 		options += " EXCLUSIVE"
+	}
+	if q.records && !strings.Contains(options, "FAIRBY") && !strings.Contains(options, "PRIORITYBY") { // XQ.SET keeps an omitted order
+		r.orderBy, r.exclusive = cmp.Or(r.orderBy, q.rules.orderBy), r.exclusive || q.rules.exclusive
 	}
 	if r.filter {
 		options += " FILTER is good FILTER is poison"
