@@ -1,7 +1,9 @@
 package pacer_test
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -139,6 +141,30 @@ func TestLongStepsStarveNoOtherJob(t *testing.T) {
 	newNode().run(time.Minute, short, &worker{job: pacer.Migration, step: 3 * time.Second}, &worker{job: pacer.Rewriting, step: 400 * ms})
 	if short.worked < 59*ms || short.longestGap > time.Second {
 		t.Errorf("it has worked for %v, and rested for up to %v", short.worked, short.longestGap)
+	}
+}
+
+// Package storage/steps tests the other jobs that follow the log, with their steps.
+func TestJobsKeepUpTogetherOnASlowDisk(t *testing.T) {
+	const slow, seconds, logRate = 20 * ms, 60, 2_000_000
+	const stepsOfLog = seconds * logRate / (128 << 10)
+	least := map[pacer.Job]int{
+		pacer.SpareSegment: 2 * stepsOfLog, pacer.Rewriting: stepsOfLog,
+		pacer.Backups: seconds, pacer.Migration: seconds, pacer.LongReads: seconds, // their work does not grow with the log
+	}
+	var workers []*worker
+	for job := range least {
+		workers = append(workers, &worker{job: job, step: slow})
+	}
+	slices.SortFunc(workers, func(a, b *worker) int { return cmp.Compare(a.job, b.job) })
+	n := newNode()
+	n.bytes, n.sync = logRate/1000, slow
+	n.run(seconds*time.Second, workers...)
+	for _, w := range workers {
+		// The last rest, of up to a second, is not made up yet.
+		if steps, want := int(w.worked/slow), least[w.job]*(seconds-2)/seconds; steps < want {
+			t.Errorf("%v: %d steps, want at least %d", w.job, steps, want)
+		}
 	}
 }
 
