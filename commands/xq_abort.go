@@ -90,7 +90,7 @@ func unfinishedIn(c *Call, s *keyspace.StreamValue, id streams.ID) (names []stri
 		if !g.Policy().Queue() {
 			return true
 		}
-		if state := g.Job(s.Stream, id, c.Now, c.LeaderSince).State; state.Active() || state == groups.JobParked {
+		if state := jobsOf(c, s, g, c.LeaderSince).Job(id).State; state.Active() || state == groups.JobParked {
 			names = append(names, name)
 		}
 		return true

@@ -186,14 +186,22 @@ func ackWaitBegan(c *Call) int64 {
 	return c.LeaderSince
 }
 
+// jobsOf returns the jobs of a work queue, as the log's feature level sees them.
+func jobsOf(c *Call, s *keyspace.StreamValue, g *groups.Group, began int64) groups.JobLister {
+	return groups.JobLister{
+		Group: g, Stream: s.Stream, Now: c.Now, Began: began,
+		Exact: !c.inScript || !c.BelowLevel(feature.ExactWaiting), FiltersQueued: c.Level < feature.RequeuedJobs,
+	}
+}
+
 // find returns the job. A name selects the next occurrence of a repeating schedule unless the history has its latest job.
 func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) groups.Job {
-	began := ackWaitBegan(c)
+	jobs := jobsOf(c, s, g, ackWaitBegan(c))
 	if !o.byName {
-		return g.Job(s.Stream, o.id, c.Now, began)
+		return jobs.Job(o.id)
 	}
 	if id, ok := g.NamedJob(string(o.name)); ok {
-		if j := g.Job(s.Stream, id, c.Now, began); j.State != groups.JobUnknown {
+		if j := jobs.Job(id); j.State != groups.JobUnknown {
 			return j
 		}
 	}
@@ -201,7 +209,7 @@ func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) group
 		return groups.Job{State: groups.JobScheduled, Due: next.At}
 	}
 	if id, ok := s.Names().Get(string(o.name)); ok {
-		if j := g.Job(s.Stream, id, c.Now, began); j.State != groups.JobUnknown {
+		if j := jobs.Job(id); j.State != groups.JobUnknown {
 			return j
 		}
 	}

@@ -114,3 +114,26 @@ func TestWaitingJobsAreCountedExactlyOnceTheFilterIsRemoved(t *testing.T) {
 		}
 	}
 }
+
+// A redrive requeues a job of a plain group, whatever its filter.
+func TestRequeuedJobIsFoundInSpiteOfTheFilter(t *testing.T) {
+	for level, want := range map[uint32]struct{ state, aborted string }{8: {"unknown", ":0"}, feature.RequeuedJobs: {"waiting", ":1"}} {
+		m := &queueMachine{applier: applierAt(level)}
+		m.expect(t, `
+			XGROUP CREATE jobs g 0 MKSTREAM
+			XQ.SET jobs GROUP g ACKWAIT 600000 DEADLETTER 1 {jobs}.dead
+			XADD jobs 1 is other
+			XREADGROUP GROUP g c STREAMS jobs >
+			XQ.NACK jobs g c FATAL IDS 1 1
+			XREADGROUP GROUP g c STREAMS jobs >
+			XQ.SET jobs GROUP g FILTER is good
+			XQ.REDRIVE {jobs}.dead jobs g - +
+			XQ.SET jobs GROUP g ACKWAIT 600000 FILTER is good`)
+		if got := m.applier.do("XQ.JOB", "jobs", "g", "1-0"); !strings.Contains(got, want.state) {
+			t.Errorf("level %d: XQ.JOB returns %q, want %s", level, got, want.state)
+		}
+		if got := m.applier.do("XQ.ABORT", "jobs", "1-0"); !strings.Contains(got, want.aborted) {
+			t.Errorf("level %d: XQ.ABORT returns %q, want %s", level, got, want.aborted)
+		}
+	}
+}

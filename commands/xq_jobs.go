@@ -110,7 +110,7 @@ func runXQJobs(c *Call, o jobsQuery) error {
 	case g.InFlight() > 0 && mustStartAckWait(c):
 		return ErrExpired
 	}
-	jobs := groups.JobLister{Group: g, Stream: s.Stream, Now: c.Now, Began: ackWaitBegan(c), Exact: !c.inScript || !c.BelowLevel(feature.ExactWaiting)}
+	jobs := jobsOf(c, s, g, ackWaitBegan(c))
 	if o.state == groups.JobUnknown {
 		return appendJobCounts(c, s, jobs)
 	}

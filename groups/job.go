@@ -54,13 +54,19 @@ type Job struct {
 // Job returns the state of an entry of s in a work queue. began is as in NextDue. Job reads the entry only if it awaits a delivery or is
 // parked, and its fields only for a filter.
 func (g *Group) Job(s *streams.Stream, id streams.ID, now, began int64) Job {
+	return JobLister{Group: g, Stream: s, Now: now, Began: began}.Job(id)
+}
+
+// Job is like Group.Job.
+func (l JobLister) Job(id streams.ID) Job {
+	g, s, now, began := l.Group, l.Stream, l.Now, l.Began
 	p, pending := g.Get(id)
 	switch {
 	case pending && !g.Aborted(id):
 		if j := g.pendingJob(p, now, began); j.State == JobRunning || s.Lost(id, streams.PackIDs) || s.Has(id) {
 			return j
 		}
-	case !pending && !g.passed(id) && g.accepts(s, id):
+	case !pending && !g.passed(id) && l.accepts(id):
 		return Job{ID: id, State: JobWaiting}
 	}
 	return g.finishedJob(id, now)
@@ -75,9 +81,10 @@ func (g *Group) Reached(id streams.ID) bool {
 	return pending || g.passed(id)
 }
 
-// accepts reports whether an entry exists and passes the filter.
-func (g *Group) accepts(s *streams.Stream, id streams.ID) bool {
-	if g.rules == nil || g.rules.filter == nil {
+// accepts reports whether an entry exists, and passes the filter or was requeued in spite of it.
+func (l JobLister) accepts(id streams.ID) bool {
+	g, s := l.Group, l.Stream
+	if g.rules == nil || g.rules.filter == nil || (!l.FiltersQueued && g.rules.ahead.willDeliver(id)) {
 		return s.Has(id)
 	}
 	at := s.Range(id, id)

@@ -26,6 +26,8 @@ type JobLister struct {
 	Now, Began int64
 	// Exact makes Count visit the runs that a former filter has skipped, instead of returning an upper bound.
 	Exact bool
+	// FiltersQueued overlooks the requeued jobs that the filter rejects, as release 0.8.0 does.
+	FiltersQueued bool
 }
 
 // Ascend calls fn for the candidates after a position, in order, until it returns false. They include all jobs in the
@@ -34,7 +36,7 @@ func (l JobLister) Ascend(state JobState, after JobPosition, fn func(JobPosition
 	more := true
 	visit := func(at JobPosition, id streams.ID) bool {
 		if slices.Compare(at[:], after[:]) > 0 {
-			more = fn(at, l.Group.Job(l.Stream, id, l.Now, l.Began))
+			more = fn(at, l.Job(id))
 		}
 		return more
 	}
@@ -225,7 +227,7 @@ func (l JobLister) countFinished(n *JobCounts) {
 	}
 	r.finished.ascend(idKey(g.LastID()), func(job *row) bool {
 		id := job.id(idMs)
-		if g.expiryOf(job[finishedTime]) > l.Now && !g.Reached(id) && g.accepts(l.Stream, id) {
+		if g.expiryOf(job[finishedTime]) > l.Now && !g.Reached(id) && l.accepts(id) {
 			n[job[finishedState]]--
 		}
 		return true

@@ -49,6 +49,12 @@ func (a *lookahead) has(id streams.ID) bool {
 	return ok && !id.Less(run.id(2))
 }
 
+// willDeliver reports whether an entry is queued, and will not be examined again.
+func (a *lookahead) willDeliver(id streams.ID) bool {
+	_, queued := a.queued.get(new(idKey(id)))
+	return queued && !a.resort.awaits(id)
+}
+
 // skip records a run of rejected entries. It extends the run that ends with the previous entry, if there is one.
 func (a *lookahead) skip(previous, first, last streams.ID) {
 	if run, ok := a.skipped.delete(new(idKey(previous))); ok {

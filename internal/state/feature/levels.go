@@ -128,5 +128,6 @@ const (
 	ScheduleDedup     = 9 // XQ.SCHEDULE has DEDUP and EXCEPT.
 	ClampedPriorities = 9 // PRIORITYBY reads decimals, and clamps a number that is out of range.
 	UnrecordedCounts  = 9 // Without HISTORY, XQ.JOBS reports null for the counts of finished jobs.
+	RequeuedJobs      = 9 // XQ.JOB and XQ.ABORT find a requeued job that the FILTER rejects.
 	SizedSteps        = 9 // A step of maintenance has any length, each of its streams gets a part, and compaction keeps up with XADD.
 )
