@@ -7,6 +7,8 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -64,4 +66,38 @@ func (o *scheduleOptions) isDuplicate(c *Call, s *keyspace.StreamValue) bool {
 	return o.once && slices.ContainsFunc(namedJobs(c, s, o.Name), func(j groups.Job) bool {
 		return j.State != groups.JobCancelled && j.ID != o.except
 	})
+}
+
+// On a topic, a successor can have another KEY value. The router then sends XQ.SCHEDULE to the shard
+// of EXCEPT first, which frees the name. Otherwise that shard would drop a later job of the chain.
+
+// ParsePredecessor returns the ID of EXCEPT, if XQ.SCHEDULE is valid and has one.
+func ParsePredecessor(args [][]byte) (streams.ID, bool) {
+	if FindWord(args[:max(FindWord(args, 3, "*"), 0)], 3, "except") < 0 {
+		return streams.ID{}, false // without copying the fields
+	}
+	o, err := parseSchedule(args, 0)
+	return o.except, err == nil && !o.except.IsZero()
+}
+
+func forgetsPredecessor(c *Call) bool { return topic.ParseNote(c.Note).Cancel == topic.ForgetNames }
+
+// namesPredecessor reports whether the job of EXCEPT holds the name. s may be nil.
+func (o *scheduleOptions) namesPredecessor(c *Call, s *keyspace.StreamValue) bool {
+	if s == nil {
+		return false
+	}
+	if id, ok := recentJob(c, s, o.Name); ok {
+		return id == o.except
+	}
+	return o.once && slices.ContainsFunc(namedJobs(c, s, o.Name), func(j groups.Job) bool { return j.ID == o.except })
+}
+
+func (o *scheduleOptions) forgetPredecessor(c *Call, k *keyspace.Key, s *keyspace.StreamValue) {
+	if c.Applying && o.namesPredecessor(c, s) {
+		freeName(c, s, o.Name)
+		forgetName(s, o.Name)
+		c.DB.Touch(k)
+	}
+	c.Out = wire.AppendInt(c.Out, 0)
 }

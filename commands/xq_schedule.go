@@ -60,6 +60,9 @@ var xqSchedule = ParsedAt(Command{
 	Prefetch: prefetchSchedule,
 }, parseSchedule, runXQSchedule, func(c *Call, o scheduleOptions) bool {
 	s, known := c.quietStream(c.Args[1])
+	if forgetsPredecessor(c) {
+		return known && !o.namesPredecessor(c, s)
+	}
 	return known && s != nil && o.isRepeated(c, s)
 })
 
@@ -284,6 +287,10 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 	k, s, err := c.streamToChange(c.Args[1])
 	if err != nil {
 		return err
+	}
+	if forgetsPredecessor(c) {
+		o.forgetPredecessor(c, k, s)
+		return nil
 	}
 	var old *scheduled.Entry
 	if s != nil {

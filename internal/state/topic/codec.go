@@ -174,7 +174,7 @@ type CancelStep uint64
 // The zero value is the ordinary command.
 const (
 	ItemizeCancel CancelStep = 1 + iota // the reply has 0 or 1 for each name
-	ForgetNames                         // instead of canceling schedules, the shard forgets the jobs of the names
+	ForgetNames                         // instead of canceling schedules, the shard forgets the jobs of the names; in XQ.SCHEDULE, that of EXCEPT
 )
 
 // Encode returns the logged form of the note, which is not empty.

@@ -7,23 +7,44 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/routing/topics/merge"
 	"github.com/millrace-io/millrace/server/routing/topics/plan"
+	"github.com/millrace-io/millrace/streams"
 )
 
-// mayBeInOtherShards reports whether XQ.SCHEDULE searches all shards for its name. One-off entries do
-// not: they are sent in bulk, and a search ends pipelining and needs a quorum in every partition.
+// mayBeInOtherShards reports whether XQ.SCHEDULE looks for its name in other shards. One-off entries do
+// so only for EXCEPT: they are sent in bulk, and a search ends pipelining and needs a quorum in every partition.
 func mayBeInOtherShards(r *Router, t *resolved, args [][]byte) bool {
 	if t.Key == "" { // the name selects the shard
 		return false
 	}
 	recurs, _ := commands.ParseRecurring(args)
-	return recurs && r.usesSpans()
+	if recurs {
+		return r.usesSpans()
+	}
+	id, ok := commands.ParsePredecessor(args)
+	return ok && t.ShardOfID(id) != commands.ShardOfEntry(&t.Spec, r.table.Lookup(args[0]), args)
+}
+
+// succeed runs XQ.SCHEDULE for the successor of a job in another shard. It frees the name there first,
+// so a retry after a failure does both.
+func succeed(c *call, predecessor streams.ID) (merge.Value, error) {
+	t := c.topics[0]
+	options := c.args[2:commands.FindWord(c.args, 3, "*")]
+	free := c.part(c.cmd, t, words(c.args[0], t.keys[t.ShardOfID(predecessor)], options, "*", "", ""))
+	if _, err := c.all(inStep(t, topic.ForgetNames, []*part{free})...); err != nil {
+		return nil, err
+	}
+	return c.one(c.onShard(commands.ShardOfEntry(&t.Spec, c.cmd, c.args)))
 }
 
 // schedule runs XQ.SCHEDULE for a recurring entry, whose KEY value may have changed. It adds the new
 // entry before it cancels the old one, so a failure leaves at least one.
 func schedule(c *call) (merge.Value, error) {
+	if id, ok := commands.ParsePredecessor(c.args); ok {
+		return succeed(c, id)
+	}
 	s := &scheduling{call: c, args: c.args, own: commands.ShardOfEntry(&c.topics[0].Spec, c.cmd, c.args)}
 	before, err := s.Find()
 	if err != nil {

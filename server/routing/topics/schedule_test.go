@@ -58,6 +58,28 @@ func TestTopicKeepsOneScheduleOfConcurrentSenders(t *testing.T) {
 	})
 }
 
+func TestSuccessorsMayChangeTheirKeyValue(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Must(t, "XQ.SET t GROUP g ACKWAIT 9000000 HISTORY 9000000")
+		newest := func() any { return c.Must(t, "XREVRANGE t + - COUNT 1").([]any)[0].([]any)[0] }
+		for _, name := range []string{"plain DEDUP", "typed DEDUP ONCE"} {
+			c.Expect(t, "XQ.SCHEDULE t "+name+" IN 0 * k 0 => ^1$")
+			for n := 1; n <= 8; n++ {
+				add := fmt.Sprintf("XQ.SCHEDULE t %s EXCEPT %s IN 0 * k %d", name, newest(), n%4)
+				c.Expect(t, add+" => ^1$")
+				c.Expect(t, add+" => ^0$") // a retry of the handler
+			}
+			last := newest()
+			for k := range 4 { // other jobs do not free the name
+				other := c.Must(t, fmt.Sprintf("XADD t * k %d", k))
+				c.Expect(t, fmt.Sprintf("XQ.SCHEDULE t %s EXCEPT %s IN 0 * k 0 => ^0$", name, other))
+				c.Must(t, fmt.Sprintf("XQ.SCHEDULE t other-%d DEDUP EXCEPT %s IN 9000000 * k %d", k, last, k))
+			}
+			c.Expect(t, "XQ.SCHEDULE t "+name+" IN 0 * k 0 => ^0$")
+		}
+	})
+}
+
 // Nodes of the previous version cannot search their shards for a name.
 func TestTopicSchedulesInOneShardBelowTheLevelOfSpans(t *testing.T) {
 	t.Parallel()
