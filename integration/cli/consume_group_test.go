@@ -27,6 +27,23 @@ func TestConsumeRetriesAKeyBeforeItsTombstone(t *testing.T) {
 	})
 }
 
+func TestConsumeRunsNoJobThatRetentionCouldDelete(t *testing.T) {
+	onEachKind(t, "stream", func(sh *node.Shell) {
+		sh.Do("XQ.SET s MAXLEN 5")
+		sh.Do("XADD s * k 1")
+		sh.Do("XGROUP CREATE s unused 0")
+		sh.Succeeds("millrace consume s -g unused -n 1 --exec true")
+		if info := sh.Do("XQ.INFO s unused"); !strings.Contains(info, "ACKWAIT") {
+			sh.Errorf("got %s, want a work queue", info)
+		}
+		sh.Do("XGROUP CREATE s plain 0")
+		sh.Do("XREADGROUP GROUP plain c STREAMS s >")
+		sh.Start("millrace consume s -g plain -n 1 --exec true").Exits(1, "has a retention limit", "pass --ack-wait")
+		sh.Do("XQ.ALTER s ACKED")
+		sh.Succeeds("millrace consume s -g plain -n 1 --claim-after 1ms --exec true")
+	})
+}
+
 func TestConsumeMakesOnlyNewGroupsOfProgramsWorkQueues(t *testing.T) {
 	onEachKind(t, "stream redis", func(sh *node.Shell) {
 		sh.Do("XADD s * k 1")

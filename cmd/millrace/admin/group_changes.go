@@ -72,7 +72,7 @@ func (a *Admin) Join(ctx context.Context, stream, group string, settings Setting
 	return err
 }
 
-// ensureQueue makes a new group a work queue. On a compacted stream, it rejects a group that stays plain.
+// ensureQueue makes a new group a work queue. It rejects a group that stays plain if the stream could lose or reorder its jobs.
 func (a *Admin) ensureQueue(ctx context.Context, stream, group string, ackWait time.Duration, created bool) error {
 	reply := a.Do(ctx, "XQ.INFO", stream, group)
 	if errcode.IsUnknown(reply.Err()) { // Redis
@@ -83,22 +83,40 @@ func (a *Admin) ensureQueue(ctx context.Context, stream, group string, ackWait t
 	if _, isQueue := queueopts.Get(g.Settings, "ACKWAIT"); isQueue || reply.Err() != nil {
 		return reply.Err()
 	}
-	_, compacted := queueopts.Get(info.Settings, "COMPACTBY")
+	risk := riskOfPlainGroup(info.Settings)
 	unused := g.Deliveries == 0 && g.Pending == 0 // perhaps another worker has just created it
-	if created || (compacted && unused) {
+	if created || (risk != "" && unused) {
 		valid := queueopts.Group.Find("ACKWAIT").Values[0]
 		ms := min(max(ackWait.Milliseconds(), valid.Min), valid.Max)
-		err := a.sendChange(ctx, Settings{Set: []display.Text{"ACKWAIT", display.Text(fmt.Sprint(ms))}}, stream, "GROUP", group)
+		set := []display.Text{"ACKWAIT", display.Text(fmt.Sprint(ms))}
+		if key, compacted := queueopts.Get(info.Settings, "COMPACTBY"); compacted { // the server does this only from level 9 on
+			set = append(set, "ORDERBY", display.Text(key[0]))
+		}
+		err := a.sendChange(ctx, Settings{Set: set}, stream, "GROUP", group)
 		if !errcode.Is(err, errcode.NoPerm) && !errcode.IsUnknown(err) && !errcode.IsBelowLevel(err) {
 			return err
 		}
 		a.Server.Notify(fmt.Sprintf("Warning: group %q is no work queue, so retention can delete its unfinished jobs: %v", group, err))
 	}
-	if compacted {
-		return fmt.Errorf("stream %q is compacted, and a retry in the plain group %q could apply an old value after a newer one: "+
-			"pass --ack-wait to make the group a work queue", stream, group)
+	if risk != "" {
+		return fmt.Errorf("group %q is a plain group, but stream %q %s: pass --ack-wait to make the group a work queue", group, stream, risk)
 	}
 	return nil
+}
+
+// riskOfPlainGroup describes what a stream's settings can do to the retries of a plain group, or returns "".
+func riskOfPlainGroup(settings []string) string {
+	has := func(token string) bool {
+		_, set := queueopts.Get(settings, token)
+		return set
+	}
+	switch {
+	case has("COMPACTBY"):
+		return "is compacted, so a retry could apply an old value after a newer one"
+	case slices.ContainsFunc([]string{"MAXLEN", "MAXBYTES", "MAXAGE"}, has) && !has("ACKED") && !has("UNIQUEBY"):
+		return "has a retention limit, which could delete jobs before they finish"
+	}
+	return ""
 }
 
 // createOrSet applies the settings to a group, which it creates if necessary.
