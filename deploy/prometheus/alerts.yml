@@ -250,7 +250,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "group {{ $labels.group }} holds stream {{ $labels.stream }} beyond its retention limit"
-          action: Retention keeps unfinished jobs, so the stream grows. Start or add workers, and retry parked jobs. REFUSE limits the backlog. To discard jobs, set EXPIRE, or delete the group if it is abandoned.
+          action: Retention keeps unfinished jobs, so the stream grows. Start or add workers, and retry parked jobs. REFUSE limits the backlog. EXPIRE with DEADLETTER moves old jobs to a dead-letter queue. If the group is abandoned, delete it.
       - alert: MillraceDeadLetters
         expr: increase(millrace:group_dead_letters[10m]) > 0 unless last_over_time(millrace:group_paused[3m]) == 1
         labels: {severity: warning}

@@ -205,7 +205,7 @@ tests:
           - exp_labels: {severity: warning, job: millrace, cluster_id: a, db: db0, stream: jobs, group: crew}
             exp_annotations:
               summary: group crew holds stream jobs beyond its retention limit
-              action: Retention keeps unfinished jobs, so the stream grows. Start or add workers, and retry parked jobs. REFUSE limits the backlog. To discard jobs, set EXPIRE, or delete the group if it is abandoned.
+              action: Retention keeps unfinished jobs, so the stream grows. Start or add workers, and retry parked jobs. REFUSE limits the backlog. EXPIRE with DEADLETTER moves old jobs to a dead-letter queue. If the group is abandoned, delete it.
       - {eval_time: 12m, alertname: MillraceRetentionHeld, exp_alerts: []}
 
   - name: a long job raises alerts only beyond ACKWAIT

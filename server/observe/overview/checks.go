@@ -115,7 +115,7 @@ var checks = []check{
 	{"retention-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs",
 			"The stream grows until they finish. Start or add workers, and retry parked jobs. REFUSE limits the backlog. "+
-				"To discard jobs, set EXPIRE, or delete the group if it is abandoned.")
+				"EXPIRE with DEADLETTER moves old jobs to a dead-letter queue. If the group is abandoned, delete it.")
 	})},
 	{"stream-full", warning, (*Report).checkFullStreams},
 	{"retention-blocked", warning, (*Report).checkBlockedRetention},
@@ -131,7 +131,7 @@ var checks = []check{
 	{"compaction-unordered", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		field := w.ReordersKey.Short()
 		return when(w.ReordersKey != "", "is a work queue on a compacted stream, but is not ordered by "+field,
-			"A retry can arrive after a later change or deletion of its key, and undo it. Use XQ.ALTER to set ORDERBY "+field+" instead of its order.")
+			"A retry can arrive after a later change or deletion of its key, and undo it. Use XQ.ALTER to set ORDERBY "+field+" on the group, in place of any other order.")
 	})},
 	{"snapshots-replaced", tolerated, eachNode(func(r *Report, n *Node) Finding {
 		age := r.At.Sub(n.SnapshotsLost)
