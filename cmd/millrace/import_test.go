@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,16 +13,18 @@ import (
 
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // importNode runs commands and subcommands on one node.
 type importNode struct {
 	*inputs
-	dir string
+	dir  string
+	addr string // of a proxy, if subcommands use one
 }
 
 func newImportNode(t *testing.T) importNode {
-	n := importNode{newInputs(t), t.TempDir()}
+	n := importNode{inputs: newInputs(t), dir: t.TempDir()}
 	must.OK(t, os.WriteFile(filepath.Join(n.dir, "password"), []byte("x"), 0o600))
 	return n
 }
@@ -45,7 +48,7 @@ func (n importNode) send(lines string) (reply string) {
 func (n importNode) exits(want int, line string) string {
 	n.t.Helper()
 	var out strings.Builder
-	args := strings.Fields(strings.ReplaceAll(line, "@", n.dir+"/") + " --addr " + n.config.Addr)
+	args := strings.Fields(strings.ReplaceAll(line, "@", n.dir+"/") + " --addr " + cmp.Or(n.addr, n.config.Addr))
 	if code := run(args, commandSet{}, &out, &out); code != want {
 		n.t.Errorf("%s: exit code %d, want %d: %s", line, code, want, &out)
 	}
@@ -68,7 +71,7 @@ func TestImportKeepsEntriesThatExceedASizeLimit(t *testing.T) {
 			fmt.Sprintf("XTRIM v MAXLEN %d; XQ.SET v MAXBYTES 1000 REFUSEBYTES 1100 PERSHARD", entries+1)
 	}
 	name := strings.Repeat("n", 40)
-	const topic = "XQ.TOPIC v SHARDS 1;"
+	const topic, belowLevel5 = "XQ.TOPIC v SHARDS 1;", "topic below level 5"
 	n := newImportNode(t)
 	for i, row := range []struct{ name, fill, save, rules string }{
 		{"lines", fill(name, 50), "export", ""},
@@ -76,7 +79,7 @@ func TestImportKeepsEntriesThatExceedASizeLimit(t *testing.T) {
 		{"lines with acknowledged entries", fill(name, 50) + " ACKED; XGROUP SETID v g $", "export", ""},
 		{"lines of a topic", topic + fill(name, 50), "export", ""},
 		{"topic", topic + fill(name, 50), "backup --fast", ""},
-		{"topic with the permissions of 0.4.0", topic + fill(name, 50), "backup --fast", "-xq.restore -xq.info"},
+		{belowLevel5, topic + fill(name, 50), "backup --fast", "-xq.info"},
 	} {
 		n.send("FLUSHALL; ACL SETUSER ann reset on >x ~* +@all " + row.rules + ";" + row.fill)
 		file := fmt.Sprint("@", i)
@@ -89,8 +92,12 @@ func TestImportKeepsEntriesThatExceedASizeLimit(t *testing.T) {
 		if row.save == "export" && !strings.Contains(n.exits(0, line+" --dry-run"), "MAXBYTES from 1000") {
 			t.Errorf("%s: the dry run does not report the new limit", row.name)
 		}
-		out := n.exits(0, line)
-		if !n.keeps(51, out) {
+		to := n
+		if row.name == belowLevel5 {
+			to.addr = resptest.Hide(t, n.config.Addr, "XQ.TRIMMED")
+		}
+		out := to.exits(0, line)
+		if !n.keeps(51, out) || strings.Contains(out, "new IDs") != (row.name == belowLevel5) {
 			t.Errorf("%s: %s after %s", row.name, n.send("XQ.INFO v"), out)
 		}
 		if reply := n.do("XADD", "v", "*", "f", "v"); strings.Contains(reply, "FULL") {

@@ -10,13 +10,6 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// A node rejects new data well before its disk is full. These bounds on its reserve err on the safe side.
-const (
-	diskCopies    = 4 // in the log, and in three snapshots
-	maxLogReserve = 256 << 20
-	negligible    = 1 << 20
-)
-
 // keySize is the size of keys in bytes.
 type keySize struct {
 	values  int64 // always in memory
@@ -39,8 +32,6 @@ func (s *keySize) add(other keySize) {
 type space struct {
 	report overview.Report
 	needed keySize
-	// unstaged names a live topic that is deleted before its replacement is stored, or is empty.
-	unstaged string
 
 	// The reply handlers own these while commands are in flight.
 	freed        int64 // memory of the keys that are replaced
@@ -101,9 +92,6 @@ func (s *space) check() error {
 		case n.MaxMemory > 0 && !s.freedUnknown && memory > free:
 			return fmt.Errorf("the keys need at least %.1f MB more memory, but %s has %.1f MB free: raise maxmemory",
 				float64(memory)/1e6, name, float64(free)/1e6)
-		case s.unstaged != "" && disk > negligible && n.DiskFree < diskCopies*(disk+n.Memory)+min(n.DiskSize/4, maxLogReserve):
-			return fmt.Errorf("topic %.200q would be deleted although its replacement may not fit on the disk of %s: "+
-				"grant the user +@stream +@keyspace ~*%s*, so that the replacement is stored first", s.unstaged, name, stagingSuffix)
 		case n.DiskFree >= 0 && disk > n.DiskFree:
 			return fmt.Errorf("the keys need at least %.1f MB of disk space, but %s has %.1f MB free: enlarge its disk",
 				float64(disk)/1e6, name, float64(n.DiskFree)/1e6)

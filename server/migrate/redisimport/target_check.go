@@ -197,21 +197,36 @@ func streamProbes(name, key string, dump []byte) []call {
 	}
 }
 
-// probeCommands is like probe, but ignores the permissions for keys.
-func (c *targetCheck) probeCommands(name string, probes ...call) {
-	for _, p := range probes {
-		c.send(p, func(_ any, err error) error {
-			if isUnavailable(err) {
-				return fmt.Errorf("%.200q needs %s: %w", name, p[0], err)
-			}
-			return nil
-		})
+// stagedShards checks the permissions for the staging keys of a topic, without which it cannot keep its IDs.
+// Unlike probe, it accepts a node that is too old for the commands.
+func (c *targetCheck) stagedShards(t *merged.Topic) {
+	if c.unrestricted {
+		return
+	}
+	var keys []string
+	for shard := range t.Config.Shards {
+		keys = append(keys, missingKey(stagingPrefix(t, shard)))
+	}
+	for _, key := range slices.Compact(keys) {
+		probes := []call{{"DEL", key}, {"PEXPIRE", key, invalid}, {"XQ.TRIMMED", t.Name}}
+		for _, p := range append(probes, streamProbes(t.Name, key, []byte{})...) {
+			c.send(p, func(_ any, err error) error {
+				if !hasCode(err, errcode.NoPerm) {
+					return nil
+				}
+				rule := "+" + strings.ToLower(fmt.Sprint(p[0]))
+				if errcode.Is(err, errcode.DeniedKey) {
+					rule = "~*" + t.Name + stagingSuffix + "*"
+				}
+				return fmt.Errorf("topic %.200q is imported through temporary keys: grant the user %.200q: %w", t.Name, rule, err)
+			})
+		}
 	}
 }
 
 // topic checks the commands of topicCopy at any feature level.
 func (c *targetCheck) topic(t *merged.Topic) {
-	name, key := t.Name, missingKey(t.Name)
+	name, key := t.Name, missingKey(stagingPrefix(t, 0))
 	c.use(t.Database)
 	c.send(call{"MILLRACE", "DATABASE", t.Database}, func(mode any, _ error) error {
 		if strings.EqualFold(fmt.Sprint(mode), "unsharded") {
@@ -221,11 +236,9 @@ func (c *targetCheck) topic(t *merged.Topic) {
 	})
 	c.probe(name, call{"XQ.TOPIC", name, invalid}, call{"XCFGSET", name, invalid}, call{"XQ.SET", name, invalid},
 		call{"XREVRANGE", name, invalid, invalid}, call{"XADD", name, invalid, "", ""}, call{"XLEN", name})
-	if c.node.replace {
-		c.probeCommands(name, call{"DEL", key})
-	}
+	c.stagedShards(t)
 	if len(t.Config.Groups) > 0 {
-		c.probeCommands(name, call{"XGROUP", "CREATE", key, "", invalid}, call{"XGROUP", "SETID", key, "", invalid},
+		c.probe(name, call{"XGROUP", "CREATE", key, "", invalid}, call{"XGROUP", "SETID", key, "", invalid},
 			call{"XGROUP", "CREATECONSUMER", key, "", ""}, call{"XQ.PAUSE", key, ""},
 			call{"XCLAIM", key, "", "", invalid, invalid}, call{"XNACK", key, "", invalid, "IDS", 1, invalid})
 	}
@@ -241,10 +254,6 @@ func (c *targetCheck) topic(t *merged.Topic) {
 	if c.space != nil {
 		for s := range t.Shards {
 			c.space.needed.add(keySize{entries: s.EntryBytes()})
-		}
-		c.wait()
-		if c.err == nil && c.node.do("XLEN", name).Val() != int64(0) && !c.node.mayStage(t) {
-			c.space.unstaged = name
 		}
 	}
 }

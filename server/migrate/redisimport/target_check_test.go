@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/migrate/redisimport"
 )
@@ -107,16 +108,34 @@ func TestRejectedReplaceChangesNothing(t *testing.T) {
 	if got := n.state(); got != saved {
 		t.Errorf("imported %s, want %s", got, saved)
 	}
-	for _, rules := range []string{"resetkeys ~plain ~jobs ~dead", "-xq.restore"} { // these suffice for 0.4.0
-		n.do("XADD jobs * f live")
-		must.OK(t, n.replace("backup", rules))
-		if got := n.do("XRANGE jobs - +"); !strings.HasSuffix(got, "[f saved]]]\n") {
-			t.Errorf("with %s: imported %s", rules, got)
-		}
+}
+
+func TestTopicImportNeedsThePermissionsThatKeepItsIDs(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each case")
+	n := newTarget(t)
+	n.do("XQ.TOPIC a{b SHARDS 2; XADD a{b * f v")
+	saved := n.state()
+	must.OK(t, n.run("backup --fast --to backup"))
+	n.rejects("backup --match [jd]*", "resetkeys ~jobs ~dead ~dead.*", `"~*jobs.importing-*"`)
+	n.rejects("backup --match a*", "resetkeys ~a*", `"~*a{b.importing-*"`) // each shard has a prefix
+	for _, command := range []string{"xq.restore", "xq.trimmed", "xsetid", "pexpire"} {
+		n.rejects("backup", "-"+command, "+"+command)
 	}
-	n.do("XADD jobs * f " + strings.Repeat("x", 2<<20))
-	must.OK(t, n.run("backup --fast --to large"))
-	n.rejects("large", "-xq.restore -millrace", "may not fit")
+	must.OK(t, n.replace("backup", "resetkeys ~plain ~jobs ~dead ~a{b ~*jobs.importing-* ~*dead.importing-* ~*a{b.importing-*"))
+	if got := n.state(); got != saved {
+		t.Errorf("imported %s, want %s", got, saved)
+	}
+	n.do("FLUSHALL; ACL SETUSER ann -xq.restore")
+	if err := n.run("import --user ann --password-file password --from backup"); err == nil || n.do("DBSIZE") != "0\n" {
+		t.Errorf("without --replace: %v, and the keys %s", err, n.do("KEYS *"))
+	}
+}
+
+// belowLevel5 returns the target as an import sees a node whose topics accept no foreign IDs.
+func (n *target) belowLevel5() *target {
+	old := *n
+	old.addr = resptest.Hide(n, n.addr, "XQ.TRIMMED")
+	return &old
 }
 
 func TestTopicImportKeepsOrReportsDelays(t *testing.T) {
@@ -126,14 +145,13 @@ func TestTopicImportKeepsOrReportsDelays(t *testing.T) {
 	id := n.do("XADD jobs * f delayed")
 	n.do("XREADGROUP GROUP g c STREAMS jobs >; XQ.NACK jobs g c FAIL IDS 1 " + id + " DELAY 3600000")
 	must.OK(t, n.run("backup --fast --to backup"))
-	for rules, early := range map[string]bool{"": false, "-xq.restore": true} {
-		n.do("ACL SETUSER ann reset on >x ~* +@all " + rules)
-		out, err := n.output("import --replace --user ann --password-file password --from backup")
+	for to, early := range map[*target]bool{n: false, n.belowLevel5(): true} {
+		out, err := to.output("import --replace --from backup")
 		must.OK(t, err)
 		n.do("XADD jobs * f new")
 		read := n.do("XREADGROUP GROUP g c STREAMS jobs >")
 		if strings.Contains(read, "delayed") != early || strings.Contains(out, `"g" retries 1 job at once`) != early {
-			t.Errorf("with %q: read %s after:\n%s", rules, read, out)
+			t.Errorf("want an early retry: %t; read %s after:\n%s", early, read, out)
 		}
 	}
 }
@@ -210,16 +228,16 @@ func TestImportKeepsOrReportsJobRecords(t *testing.T) {
 	}
 	want := n.do(queries)
 	must.OK(t, n.run("backup --fast --to backup"))
-	n.do("FLUSHALL; ACL SETUSER ann on >x ~* +@all -xq.restore")
+	n.do("FLUSHALL")
 	must.OK(t, n.run("import --from backup"))
 	if got := n.do(queries); got != want || strings.Count(got, "saved") != 3 {
 		t.Errorf("imported\n%s\nwant\n%s", got, want)
 	}
 	for line, want := range map[string]string{
-		"export --from backup --to dump.rdb":                                              "results, errors and progress: 3",
-		"import --replace --user ann --password-file password --from backup --match jobs": `"g" loses its job history`,
+		"export --from backup --to dump.rdb":          "results, errors and progress: 3",
+		"import --replace --from backup --match jobs": `"g" loses its job history`,
 	} {
-		if out, err := n.output(line); !strings.Contains(out, want) {
+		if out, err := n.belowLevel5().output(line); !strings.Contains(out, want) {
 			t.Errorf("%s: %s, %v", line, out, err)
 		}
 	}

@@ -44,9 +44,6 @@ func (l *Loader) stageTopics(topics []*merged.Topic) (copies []*topicCopy, err e
 		}
 		c := newTopicCopy(l, t)
 		copies = append(copies, c)
-		if !l.mayStage(t) {
-			continue
-		}
 		for s := range t.Shards {
 			if err := c.stageShard(s); err != nil {
 				return nil, err
@@ -54,13 +51,6 @@ func (l *Loader) stageTopics(topics []*merged.Topic) (copies []*topicCopy, err e
 		}
 	}
 	return copies, nil
-}
-
-// mayStage reports whether the user has the permissions to import a topic with its IDs.
-func (l *Loader) mayStage(t *merged.Topic) bool {
-	key := missingKey(stagingPrefix(t, 0))
-	probes := append(streamProbes(t.Name, key, []byte{}), call{"DEL", key}, call{"PEXPIRE", key, invalid}, call{"XQ.TRIMMED", t.Name})
-	return !slices.ContainsFunc(probes, func(p call) bool { return hasCode(l.do(p...).Err(), errcode.NoPerm) })
 }
 
 // stagingPrefix returns the start of the name of a shard's staging key.
@@ -213,7 +203,7 @@ func (c *topicCopy) create() error {
 
 func (c *topicCopy) fill() error {
 	// The command has the same feature level as the restore of shards.
-	c.renumbered = c.staged == nil || hasCode(c.node.do("XQ.TRIMMED", c.Name).Err(), errcode.Err)
+	c.renumbered = hasCode(c.node.do("XQ.TRIMMED", c.Name).Err(), errcode.Err)
 	if !c.renumbered {
 		return c.restore()
 	}
@@ -306,11 +296,7 @@ func (c *topicCopy) describe(to io.Writer) {
 		fmt.Fprintf(to, "Topic %.200q: %d entries.\n", c.Name, c.Len())
 		return
 	}
-	advice := "run millrace cluster upgrade"
-	if c.staged == nil {
-		advice = "grant the user +@stream +@keyspace ~*" + stagingSuffix + "*"
-	}
-	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first %s.\n", c.Name, c.Len()-c.omitted, advice)
+	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first run millrace cluster upgrade.\n", c.Name, c.Len()-c.omitted)
 	for _, g := range c.groups {
 		if g.Repeated > 0 {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)

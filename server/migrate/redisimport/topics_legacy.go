@@ -13,8 +13,7 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// Below feature level 5, a topic accepts no IDs but its own, so its entries are added again. The same
-// applies if the user may not write staging keys.
+// Below feature level 5, a topic accepts no IDs but its own, so its entries are added again.
 
 func (c *topicCopy) putEntries() error {
 	idempotent := map[streams.ID]call{}
