@@ -2,6 +2,7 @@ package workers
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"reflect"
@@ -12,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging/jobs"
 )
 
@@ -26,6 +28,10 @@ var typedScenarios = []typedScenario{
 	{name: "data and results", run: typedData},
 	{name: "keys in order", run: typedKeys},
 	{name: "priorities", run: typedPriorities, streamOnly: true},
+	{name: "keys before the first worker", run: typedEarlyKeys},
+	{name: "priorities before the first worker", run: typedEarlyPriorities, streamOnly: true},
+	{name: "keys and priorities in one backlog", run: typedMixedBacklog, streamOnly: true},
+	{name: "order set by an operator", run: typedOperatorsOrder},
 	{name: "unique", run: typedUnique, streamOnly: true},
 	{name: "same ID", run: typedIDs},
 	{name: "delay", run: typedDelay},
@@ -175,6 +181,80 @@ func typedPriorities(q *queue, producer driver) {
 	if got, want := q.awaitStarts(len(requests)), []string{"p255", "p10", "p9", "p0"}; !slices.Equal(got, want) {
 		q.t.Errorf("the jobs have run in the order %v, want %v", got, want)
 	}
+}
+
+// wantRefusal starts a package's worker without an order or priorities. It must run no job, and end with an
+// error that names an option. Go's worker sets the order itself.
+func (q *queue) wantRefusal(fairBy, option string) {
+	q.t.Helper()
+	if q.driver.isGo() {
+		return
+	}
+	s := q.settings
+	s.OrderBy, s.PriorityBy, s.FairBy = "", "", fairBy
+	s.PerShard = fairBy != ""
+	w := q.startCommand(q.driver.command(q.t, "work", s))
+	waittest.NoError(q.t, func() error {
+		q.wantEvents("")
+		if !w.hasExited() {
+			return errors.New("the worker is still running")
+		}
+		return nil
+	})
+	w.awaitExit(1)
+	if output := strings.ToLower(strings.ReplaceAll(q.output(), "_", "")); !strings.Contains(output, "set the option "+option) {
+		q.t.Fatalf("the error does not ask for the option %s", option)
+	}
+}
+
+func typedEarlyKeys(q *queue, producer driver) {
+	q.settings.Concurrency = 8
+	requests := []request{q.step("a1", "fail-once"), q.step("a2", "ok"), q.step("a3", "ok")}
+	for i := range requests {
+		requests[i].Key = "a"
+	}
+	q.produce(producer, requests...)
+	q.wantRefusal("", fmt.Sprintf("orderby to %q", q.settings.OrderBy))
+	q.wantRefusal("type", fmt.Sprintf("orderby to %q", q.settings.OrderBy))
+	if !q.driver.isGo() {
+		q.do("XQ.ALTER", q.settings.Stream, "GROUP", q.settings.Group, "UNSET", "FAIRBY")
+	}
+	q.start()
+	q.awaitDone(len(requests))
+	q.wantEvents("a", "START a1 1", "START a1 2", "END a1", "START a2 1", "END a2", "START a3 1", "END a3")
+}
+
+func typedEarlyPriorities(q *queue, producer driver) {
+	q.settings.OrderBy, q.settings.PriorityBy = "", "priority"
+	low, high := q.step("low", "ok"), q.step("high", "ok")
+	low.Priority, high.Priority = 1, 9
+	q.produce(producer, low, high)
+	q.wantRefusal("", `priorityby to "priority"`)
+	q.start()
+	q.awaitDone(2)
+	q.wantEvents("", "START high 1", "END high", "START low 1", "END low")
+}
+
+// No group can honor both, so an ordered one must run these jobs.
+func typedMixedBacklog(q *queue, _ driver) {
+	q.do("XADD", q.settings.Stream, "*", "type", "echo", "data", "1", "priority", "9")
+	q.do("XADD", q.settings.Stream, "*", "type", "echo", "data", "2", "key", "a")
+	q.start()
+	q.awaitDone(2)
+}
+
+// The job arrives before the worker's periodic check has found the new order.
+func typedOperatorsOrder(q *queue, _ driver) {
+	orderBy := q.settings.OrderBy
+	if !q.driver.isGo() {
+		q.settings.OrderBy = ""
+	}
+	q.start()
+	q.awaitCounts(counts{"consumers": 1})
+	q.do("XQ.ALTER", q.settings.Stream, "GROUP", q.settings.Group, "ORDERBY", orderBy)
+	q.do("XADD", q.settings.Stream, "*", "type", "step", "data", q.step("a1", "ok").Data, "key", "a", "customer", "a")
+	q.awaitDone(1)
+	q.wantEvents("a", "START a1 1", "END a1")
 }
 
 // The packages have only the rights that the manual lists.

@@ -380,7 +380,7 @@ export class Consumer {
       void this.#touchArrivals()
     }
     if (!this.#refreshing) {
-      void this.#refresh()
+      void this.refresh()
     }
   }
 
@@ -423,7 +423,8 @@ export class Consumer {
     this.#touchingArrivals = false
   }
 
-  async #refresh(): Promise<void> {
+  /** Reads the group's settings again. It never throws. */
+  async refresh(): Promise<void> {
     const { ackWait } = this.#group
     this.#refreshing = true
     await this.#group.refresh(this.#settings).catch(() => {}) // the last settings stay in force

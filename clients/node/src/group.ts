@@ -1,6 +1,6 @@
 import type { Connection } from './connection.js'
 import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, needingUpgrade, textOf } from './errors.js'
-import type { Lease } from './job.js'
+import type { Job, Lease } from './job.js'
 import { type Command, field } from './resp.js'
 import { type GroupSettings, groupWords, limitsThatDeleteKeys, retentionWords } from './settings.js'
 import { parseSettings } from './status.js'
@@ -19,6 +19,8 @@ export class Group {
   hasHistory = false
   #created = false // by this worker, and still without its settings
   #orderBy?: Buffer
+  #priorityBy?: string
+  #keyField = 'key' // on a topic, its KEY
   #exclusive = false
   readonly #named: GroupSettings
   readonly #words: string[]
@@ -131,12 +133,30 @@ export class Group {
   }
 
   async refresh(connection: Connection): Promise<void> {
-    const { settings } = await this.#info(connection)
+    const { settings, keyField } = await this.#info(connection)
     this.ackWait = Number(settings.get('ACKWAIT')?.[0].toString() ?? this.ackWait)
     this.maxAttempts = Number(settings.get('DEADLETTER')?.[0].toString() ?? 0)
     this.hasHistory = settings.has('HISTORY')
     this.#orderBy = settings.get('ORDERBY')?.[0]
+    this.#priorityBy = settings.get('PRIORITYBY')?.[0].toString()
+    this.#keyField = keyField
     this.#exclusive = settings.has('EXCLUSIVE')
+  }
+
+  /**
+   * Describes why the group would ignore the key or priority of a typed job, if so. A group that keeps
+   * the order of keys accepts priorities too, or no group could run a backlog that has both.
+   */
+  sortConflict({ id, fields }: Job): string | undefined {
+    if (!fields.key && fields.priority === undefined) {
+      return undefined
+    }
+    const keepsKeys = this.sequential || ['key', this.#keyField].includes(this.#orderBy?.toString() ?? '')
+    if (keepsKeys || (!fields.key && this.#priorityBy === 'priority')) {
+      return undefined
+    }
+    const [name, option, value] = fields.key ? ['key', 'orderBy', this.#keyField] : ['priority', 'priorityBy', 'priority']
+    return `group "${this.name}" of "${this.stream}" would ignore the ${name} of job ${id}: set the option ${option} to "${value}"`
   }
 
   /** Splits the jobs of a read into lanes. The jobs of a lane must run one at a time, in order. */
@@ -158,6 +178,7 @@ export class Group {
     const [group] = field(reply, 'groups') as unknown[][]
     const settings = new Map(parseSettings(group))
     const used = field(group, 'deliveries') !== 0 || field(group, 'pending') !== 0
-    return { settings, used, streamSettings: new Map(parseSettings(reply)) }
+    const keyField = (field(reply, 'key') as Buffer | undefined)?.toString() || 'key'
+    return { settings, used, keyField, streamSettings: new Map(parseSettings(reply)) }
   }
 }

@@ -23,6 +23,9 @@ export interface Job {
   readonly progress: (value: unknown) => void
 }
 
+/** What parseTypedJob calls for a job's fields. A member of the job would keep it from being posted to a thread. */
+export const parseHooks = new WeakMap<Job['fields'], () => void>()
+
 /** An entry in the reply to XREADGROUP with CLAIM. */
 export type Entry = [id: Buffer, fields: Buffer[] | null, idle: number, earlierDeliveries: number]
 
@@ -67,6 +70,8 @@ export class Lease {
   ended = false
   /** The handler was cancelled by its timeout, so the attempt counts. */
   timedOut = false
+  /** The handler has parsed a typed job whose key or priority the group ignores, so its outcome does not count. */
+  refused = false
   /** The latest progress, while it is being sent. */
   progress?: string | Buffer
   readonly #abort = new AbortController()
@@ -86,6 +91,17 @@ export class Lease {
       this.cancelled = true
       this.#abort.abort(new Error(`job ${this.job.id} was cancelled: ${reason}`))
     }
+  }
+
+  /** Makes parseTypedJob throw. A plain job can have the same fields, so only that call identifies a typed job. */
+  refuseIfTyped(reason: string): void {
+    parseHooks.set(this.job.fields, () => {
+      if (!this.ended) {
+        this.refused = true
+        this.cancel(reason)
+        throw new Error(reason)
+      }
+    })
   }
 
   lose(): void {

@@ -1,7 +1,7 @@
 // Typed jobs: the format of the Go package messaging/jobs.
 import { CALL_TIMEOUT } from './caller.js'
 import { PermanentError, textOf, toError } from './errors.js'
-import type { Job } from './job.js'
+import { type Job, parseHooks } from './job.js'
 import { parseExact, stringifyExact } from './json.js'
 import { check, checkDelay, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
 import { preflights } from './preflight.js'
@@ -97,7 +97,8 @@ function isType(type: unknown): boolean {
 
 /**
  * Returns the type and the decoded data of a handler's job. Throws PermanentError if it is not a
- * typed job. The data is not validated against `Data`.
+ * typed job. The data is not validated against `Data`. If the group would ignore the job's key or
+ * priority, it throws, and the worker releases the job and ends.
  */
 export function parseTypedJob<Data = unknown>(job: Pick<Job, 'id' | 'fields'>): TypedJob<Data> {
   const { type, data, key, priority } = job.fields as Partial<Job['fields']>
@@ -111,11 +112,14 @@ export function parseTypedJob<Data = unknown>(job: Pick<Job, 'id' | 'fields'>): 
   if (priority !== undefined && !(/^\d{1,3}$/.test(priority) && Number(priority) <= MAX_PRIORITY)) {
     throw invalid(`the field priority is not an integer from 0 to ${MAX_PRIORITY}`)
   }
+  let decoded: Data
   try {
-    return { type, data: parseExact(data) as Data, key: key || undefined, priority: priority ? Number(priority) : undefined }
+    decoded = parseExact(data) as Data
   } catch (error) {
     throw invalid(`the field data is not JSON: ${textOf(error)}`)
   }
+  parseHooks.get(job.fields)?.()
+  return { type, data: decoded, key: key || undefined, priority: priority ? Number(priority) : undefined }
 }
 
 /**

@@ -190,14 +190,18 @@ export class Worker extends EventEmitter<Events> {
       if (this.#closing || lease.cancelled || (gate.paused && acks.length > 0)) {
         break
       }
+      const conflict = this.#group.sortConflict(lease.job)
+      if (conflict) {
+        lease.refuseIfTyped(conflict)
+      }
       let result: unknown
       try {
         result = await this.#runner.run(lease)
       } catch (thrown) {
-        failure = lease.cancelled && !lease.timedOut ? undefined : { thrown }
+        failure = lease.refused || (lease.cancelled && !lease.timedOut) ? undefined : { thrown }
         break
       }
-      if (lease.lost) {
+      if (lease.lost || lease.refused) {
         break
       }
       acks.push(this.#keeps(result) ? this.#consumer.ackWith(lease, result) : this.#consumer.ack(lease))
@@ -214,8 +218,20 @@ export class Worker extends EventEmitter<Events> {
       this.#notify(`job ${id} failed in attempt ${attempt}: ${text}`, () => this.emit('failed', lease.job, toError(thrown)))
       await this.#consumer.fail(lease, thrown, text)
     }
+    if (rest[0]?.refused) {
+      await this.#endUnlessSorted(rest[0].job)
+    }
     if (rest.length > 0) {
       await this.#consumer.release(rest)
+    }
+  }
+
+  /** Another client may have set the group's order since the worker last read the settings. */
+  async #endUnlessSorted(job: Job): Promise<void> {
+    await this.#consumer.refresh()
+    const conflict = this.#group.sortConflict(job)
+    if (conflict && !this.#fatal) {
+      this.#report(new Error(conflict))
     }
   }
 

@@ -201,6 +201,28 @@ describe('addTypedJob', concurrently, () => {
   })
 })
 
+describe('a group without an order', concurrently, () => {
+  test('keeps a job with a key although the handler catches the error', async t => {
+    const queue = openQueue(t, 'caught')
+    const id = await addTypedJob(queue, 'mail', 1, { key: 'a' })
+    const { worker } = startWorker(t, 'caught', {}, job => assert.throws(() => parseTypedJob({ ...job })))
+    await assert.rejects(worker.closed, /would ignore the key of job .*: set the option orderBy to "key"/)
+    assert.equal((await queue.job(id)).state, 'waiting')
+  })
+
+  for (const [name, options, handler] of [
+    ['plain', {}, () => 'sent'],
+    ['exclusive', { exclusive: true }, job => parseTypedJob(job).data],
+  ]) {
+    test(`runs a job with a key in a worker that is ${name}`, async t => {
+      const queue = openQueue(t, `unordered-${name}`)
+      const id = await addTypedJob(queue, 'mail', 'sent', { key: 'a' })
+      startWorker(t, queue.name, { history, ...options }, handler)
+      assert.equal(await queue.result(id), 'sent')
+    })
+  }
+})
+
 describe('typedResult', concurrently, () => {
   test('distinguishes null from results that are dropped or invalid', async t => {
     const handlers = {

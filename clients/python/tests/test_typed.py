@@ -191,6 +191,28 @@ class AddTest(Case):
         self.assertEqual(await asyncio.to_thread(millrace.typed_result, queue, id, timeout=60), "a")
 
 
+class UnorderedGroupTest(Case):
+    async def test_job_with_a_key_stays_although_the_handler_catches_the_error(self) -> None:
+        def handle(job: millrace.Job) -> None:
+            with self.assertRaises(ValueError):
+                parse_typed_job(job)
+
+        id = await add_typed_job_async(self.queue, "mail", 1, key="a")
+        with self.assertRaisesRegex(ValueError, 'would ignore the key of job .*: set the option order_by to "key"'):
+            await asyncio.wait_for(millrace.Worker(self.name, handle, url=url).serve(), 60)
+        self.assertEqual((await self.queue.job(id)).state, "waiting")
+
+    async def test_plain_worker_runs_a_job_with_a_key(self) -> None:
+        id = await add_typed_job_async(self.queue, "mail", 1, key="a")
+        self.work(lambda _: "sent", history=600)
+        self.assertEqual(await self.result(id), "sent")
+
+    async def test_exclusive_worker_runs_a_job_with_a_key(self) -> None:
+        id = await add_typed_job_async(self.queue, "mail", "sent", key="a")
+        self.work(lambda job: parse_typed_job(job).data, history=600, exclusive=True)
+        self.assertEqual(await self.result(id), "sent")
+
+
 class ResultTest(Case):
     async def test_none_differs_from_results_that_are_dropped_or_invalid(self) -> None:
         async def result_of(type: str) -> Any:

@@ -43,6 +43,8 @@ class Group:
         self._dead_letter = f"{stream}.dead" if has_hash_tag else f"{{{stream}}}.dead"
         self._is_creating = False  # also while an outage interrupts join
         self._stream_settings: dict[bytes, list[bytes]] = {}
+        self._key_field = "key"  # on a topic, its KEY
+        self._has_priorities = False
         self.ack_wait = 0.0
         self.max_attempts = 0
         self.has_job_records = False  # from feature level 6 on
@@ -142,12 +144,30 @@ class Group:
         self.ack_wait = int(settings.get(b"ACKWAIT", [0])[0]) / 1000
         self.order_by = decode(settings[b"ORDERBY"][0]) if b"ORDERBY" in settings else None
         self.sequential = b"EXCLUSIVE" in settings and self.order_by is None
+        self._key_field = decode(stream.get(b"key") or b"key")
+        self._has_priorities = settings.get(b"PRIORITYBY", [b""])[0] == b"priority"
         self.max_attempts = int(settings.get(b"DEADLETTER", [0])[0])
         self.has_history = b"HISTORY" in settings
         self.has_job_records = b"history-jobs" in info
         if b"DEADLETTER" in settings:
             self._dead_letter = decode(settings[b"DEADLETTER"][1])
         return not info[b"deliveries"] and not info[b"pending"]
+
+    def sort_conflict(self, job: Job) -> str | None:
+        """Describes why the group would ignore the key or priority of a typed job, if so.
+
+        A group that keeps the order of keys accepts priorities too, or no group could run a backlog that has both.
+        """
+        if self.sequential or self.order_by in ("key", self._key_field):
+            return None
+        if job.fields.get("key"):
+            name, option, value = "key", "order_by", self._key_field
+        elif "priority" in job.fields and not self._has_priorities:
+            name, option, value = "priority", "priority_by", "priority"
+        else:
+            return None
+        group = f"group {self._name!r} of {self._stream!r}"
+        return f'{group} would ignore the {name} of job {job.id}: set the option {option} to "{value}"'
 
     async def read(self, count: int) -> list[Job]:
         # In a work queue, CLAIM only adds the delivery counts to the reply.

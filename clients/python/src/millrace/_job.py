@@ -30,6 +30,8 @@ class Job:
     cancelled: threading.Event = field(default_factory=threading.Event, repr=False)
     """Set when the handler should stop: the job was lost or aborted, or its timeout or the drain has expired."""
     _on_progress: Callable[["Job", bytes], None] | None = field(default=None, init=False, repr=False)
+    _sort_conflict: str | None = field(default=None, init=False, repr=False)  # see Group.sort_conflict
+    _refused: bool = field(default=False, init=False, repr=False)  # parse_typed_job has raised that conflict
 
     def progress(self, value: object) -> None:
         """Reports progress of at most 1 KiB, encoded like a field. Returns at once; only the latest value is sent."""

@@ -1,6 +1,7 @@
 """Runs the jobs of a read. A lane has the jobs of one ORDERBY value, or one job without such a value."""
 
 import asyncio
+import contextlib
 from collections.abc import Callable
 
 import redis
@@ -89,7 +90,11 @@ class Lanes:
         rest = lane[:]
         while rest and not self.stopping and not rest[0].job.cancelled.is_set() and (owns_gate or gate.is_open()):
             rest[0].job._on_progress = self._progress.report
+            rest[0].job._sort_conflict = self._group.sort_conflict(rest[0].job)
             outcome = await self._runner.run(rest[0].job)
+            rest[0].job._sort_conflict = None
+            if rest[0].job._refused:
+                break
             failure = outcome.failure
             if not outcome.returned or rest[0].revoked:
                 break
@@ -99,9 +104,20 @@ class Lanes:
         if not rest:
             return
         await self._progress.wait_until_sent(rest[0].job)
+        if rest[0].job._refused:
+            await self._refuse(rest)
+            return
         if failure is None:
             await self._results.release(rest)
             return
         # The later jobs go first. After the failure is stored, they could already be delivered again.
         await self._results.release(rest[1:])
         await self._results.fail(rest[0], failure)
+
+    async def _refuse(self, lane: Lane) -> None:
+        """Releases the jobs, and ends the worker unless another client has set the group's order meanwhile."""
+        with contextlib.suppress(redis.RedisError):  # the last settings stay in force
+            await self._group.load_rules()
+        await self._results.release(lane)
+        if conflict := self._group.sort_conflict(lane[0].job):
+            raise ValueError(conflict)

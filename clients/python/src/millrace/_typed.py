@@ -109,11 +109,20 @@ async def add_typed_job_async(
 
 
 def parse_typed_job(job: Job) -> TypedJob:
-    """Returns the type and the decoded data of a handler's job. Raises PermanentError if it is not a typed job."""
+    """Returns the type and the decoded data of a handler's job. Raises PermanentError if it is not a typed job.
+
+    If the group would ignore the job's key or priority, it raises ValueError, and the worker releases the job and ends.
+    """
     try:
-        return _decode_job(job.fields)
+        typed = _decode_job(job.fields)
     except ValueError as error:
         raise PermanentError(f"job {job.id} is not a typed job: {error}") from None
+    # A plain job can have the same fields, so only this call identifies a typed job. A test's fake lacks the attribute.
+    if isinstance(conflict := getattr(job, "_sort_conflict", None), str):
+        job._refused = True
+        job.cancelled.set()
+        raise ValueError(conflict)
+    return typed
 
 
 def encode_result(value: object) -> object:
