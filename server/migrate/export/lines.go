@@ -113,11 +113,14 @@ func (l *lines) stream(s stream, of settings, entries entryList) {
 		return true
 	})
 	s.Scheduled().Ascend(math.MinInt64, "", func(e *scheduled.Entry) bool {
-		var rule, zone member
+		var rule, zone, dedup member
 		if e.Cron != nil {
 			rule, zone = member{"cron", e.Cron.Rule}, member{"tz", e.Cron.Zone}
 		}
-		l.write("scheduled", member{"name", e.Name}, member{"at", e.At}, member{"every", e.Every}, rule, zone, member{"fields", e.Fields})
+		if e.Dedup {
+			dedup = member{"dedup", true}
+		}
+		l.write("scheduled", member{"name", e.Name}, member{"at", e.At}, member{"every", e.Every}, rule, zone, dedup, member{"fields", e.Fields})
 		return true
 	})
 	l.loseProducers(s)

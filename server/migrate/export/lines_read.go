@@ -161,7 +161,7 @@ type line struct {
 	Cron, TZ                             jsonbytes.Text
 	Fields                               jsonbytes.Fields
 	Settings                             words
-	Paused                               bool
+	Paused, Dedup                        bool
 	PausedUntil                          nonNegative `json:"paused_until"`
 	ID                                   *entryID
 	LastID                               *entryID `json:"last_id"`
@@ -187,6 +187,8 @@ func parseLine(text []byte) (*line, error) {
 		return nil, fmt.Errorf("expected one complete JSON object on each line: %w", err)
 	case isType && strings.EqualFold(wrongType.Field, "paused"):
 		return nil, errors.New(`"paused" must be true or false`)
+	case isType && strings.EqualFold(wrongType.Field, "dedup"):
+		return nil, errors.New(`"dedup" must be true or false`)
 	case isType:
 		return nil, errors.New(`expected a JSON object whose "type" is a string`)
 	case err != nil:
@@ -225,6 +227,9 @@ func (l *line) check() error {
 	}
 	if l.DB > math.MaxInt32 {
 		return fmt.Errorf("database number %d is out of range", l.DB)
+	}
+	if l.Dedup && (len(l.Name) == 0 || l.Every != 0 || l.Cron != nil) {
+		return errors.New(`"dedup" requires a scheduled entry that has a name and does not recur`)
 	}
 	return cmp.Or(l.checkCron(), l.checkSettings())
 }
@@ -294,6 +299,9 @@ func (l *line) commands() (all [][][]byte) {
 
 func (l *line) scheduleCommand() [][]byte {
 	command := [][]byte{[]byte("XQ.SCHEDULE"), l.Key, l.Name}
+	if l.Dedup {
+		command = append(command, []byte("DEDUP"))
+	}
 	at := "AT"
 	if l.Cron != nil {
 		command = append(command, []byte("CRON"), l.Cron, []byte("TZ"), []byte(cmp.Or(string(l.TZ), "UTC")))

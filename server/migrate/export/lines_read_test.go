@@ -171,6 +171,31 @@ func TestLinesSurviveARoundTrip(t *testing.T) {
 	}
 }
 
+func TestLinesKeepDedup(t *testing.T) {
+	from := newNode(t)
+	from.run("XQ.SCHEDULE jobs once DEDUP AT 4102444800000 * f v; XQ.SCHEDULE jobs plain AT 4102444800001 * f v")
+	file, _ := from.lines()
+	golden, err := os.ReadFile("testdata/dedup.jsonl")
+	if err != nil || file != string(golden) {
+		t.Errorf("the export differs from the golden file (%v):\n%s", err, file)
+	}
+	to := newNode(t)
+	if err := to.load(file); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := to.lines(); got != file {
+		t.Errorf("imported\n%s", got)
+	}
+	overdue := newNode(t)
+	if err := overdue.load(strings.Replace(file, "4102444800000", fmt.Sprint(now-1), 1)); err != nil {
+		t.Fatal(err)
+	}
+	repeated := overdue.do(0, "XQ.SCHEDULE", "jobs", "once", "DEDUP", "IN", "0", "*", "f", "v")
+	if length := overdue.do(0, "XLEN", "jobs"); repeated != ":0\r\n" || length != ":1\r\n" {
+		t.Errorf("the repeated schedule returns %q, and XLEN %q", repeated, length)
+	}
+}
+
 func TestTruncatedLinesAreRejected(t *testing.T) {
 	n := newNode(t)
 	n.run("SET a 1; RPUSH list a b; XADD s 1 f v; XGROUP CREATE s g 0")
@@ -224,9 +249,12 @@ var wrongLines = map[string]string{
 	`{'type':'stream','key':'k','length':1,'last_id':'1-0'}`:       `line 1: stream "k" has "length" 1 but 0 entries`,
 	`{'type':'pending','key':'k','group':'g','id':'1-0'}`:          "line 1: a pending entry must follow",
 
-	`{'type':'scheduled','key':'k','name':'n','cron':'@daily','tz':'Berlin','fields':{'f':'v'}}`: "line 1: unknown time zone",
-	`{'type':'scheduled','key':'k','name':'n','cron':'@daily','every':1000,'fields':{'f':'v'}}`:  `line 1: "cron" cannot be combined`,
-	`{'type':'scheduled','key':'k','name':'n','at':1,'tz':'UTC','fields':{'f':'v'}}`:             `line 1: "tz" requires "cron"`,
+	`{'type':'scheduled','key':'k','name':'n','cron':'@daily','tz':'Berlin','fields':{'f':'v'}}`:    "line 1: unknown time zone",
+	`{'type':'scheduled','key':'k','name':'n','cron':'@daily','every':1000,'fields':{'f':'v'}}`:     `line 1: "cron" cannot be combined`,
+	`{'type':'scheduled','key':'k','name':'n','at':1,'tz':'UTC','fields':{'f':'v'}}`:                `line 1: "tz" requires "cron"`,
+	`{'type':'scheduled','key':'k','name':'n','at':1,'every':1000,'dedup':true,'fields':{'f':'v'}}`: `line 1: "dedup" requires`,
+	`{'type':'scheduled','key':'k','name':'','at':1,'dedup':true,'fields':{'f':'v'}}`:               `line 1: "dedup" requires`,
+	`{'type':'scheduled','key':'k','name':'n','at':1,'dedup':1,'fields':{'f':'v'}}`:                 `line 1: "dedup" must be true or false`,
 
 	`{'type':'stream','key':'k','last_id':'1-0','settings':['MAXLEN',-1]}`:                 `line 1: invalid "settings": value is not`,
 	`{'type':'stream','key':'k','last_id':'1-0','settings':['GROUP','g']}`:                 `line 1: invalid "settings"`,

@@ -66,7 +66,7 @@ func (f *redisFile) copyProducerIDs(to *rdb.Stream, p *idmp.Producers) {
 }
 
 func (r *Report) loseProducers(s stream) {
-	if s.Producers().IIDs() > 0 || s.Scheduled().HasDedup() {
+	if s.Producers().IIDs() > 0 {
 		r.Losses[lostProducers]++
 	}
 }

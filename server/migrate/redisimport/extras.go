@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -172,6 +173,9 @@ func (c *targetCheck) extras(k *rdb.FileKey, all *Extras) {
 	if slices.ContainsFunc(extras, isScheduled) {
 		c.scheduled(name, slices.ContainsFunc(extras, func(e command) bool { return isScheduled(e) && e.word(3) == "CRON" }))
 	}
+	if slices.ContainsFunc(extras, func(e command) bool { return isScheduled(e) && e.word(3) == "DEDUP" }) {
+		c.dedup(name)
+	}
 	for _, e := range extras {
 		if !isScheduled(e) {
 			c.probe(name, append(e.call(), invalid))
@@ -181,6 +185,17 @@ func (c *targetCheck) extras(k *rdb.FileKey, all *Extras) {
 			c.deadLetterStream(name, string(e.args[3]), string(dead))
 		}
 	}
+}
+
+// dedup checks that the node accepts XQ.SCHEDULE with DEDUP. The empty name makes the command invalid.
+func (c *targetCheck) dedup(name string) {
+	c.send(call{"XQ.SCHEDULE", name, "", "DEDUP", "AT", 1, "*", "", ""}, func(_ any, err error) error {
+		if errcode.IsBelowLevel(err) || errcode.Is(err, errcode.Syntax) {
+			return fmt.Errorf(`the scheduled entries of %.200q with "dedup" need Millrace %s at feature level %d: %w`,
+				name, feature.VersionOf(feature.ScheduleDedup), feature.ScheduleDedup, err)
+		}
+		return nil
+	})
 }
 
 // deadLetterStream checks that XQ.SET would accept a dead-letter stream for a group of a plain stream.

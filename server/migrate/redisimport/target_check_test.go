@@ -183,6 +183,24 @@ func TestLinesRestoreSettings(t *testing.T) {
 	}
 }
 
+func TestLinesRestoreDedup(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program")
+	n := newTarget(t)
+	n.do("XQ.SCHEDULE jobs later DEDUP IN 9000000 * f v")
+	must.OK(t, n.run("export --to all.jsonl"))
+	n.do("FLUSHALL; SET other v") // an empty node is rolled back instead of checked
+	old := *n
+	old.addr = resptest.Hide(t, n.addr, "DEDUP")
+	if err := old.run("import --from all.jsonl"); !strings.Contains(fmt.Sprint(err), "at feature level 9") || n.do("DBSIZE") != "1\n" {
+		t.Errorf("a node without DEDUP: %v, and the keys %s", err, n.do("KEYS *"))
+	}
+	must.OK(t, n.run("import --from all.jsonl"))
+	must.OK(t, n.run("export --to again.jsonl"))
+	if again := must.Get(os.ReadFile(filepath.Join(n.dir, "again.jsonl")))(t); !strings.Contains(string(again), `"dedup": true`) {
+		t.Errorf("imported\n%s", again)
+	}
+}
+
 func TestRejectedReplaceOfLargeKeysChangesNothing(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "imports 50 MB several times")
 	n := newTarget(t, "--proto-max-bulk-len", "1mb", "--stream-memory", "all")
