@@ -80,7 +80,7 @@ func (m *Mesh) handshakeInbound(raw net.Conn) (*connection, hello, error) {
 		m.conns.release(h)
 		return nil, theirs, err
 	}
-	return &connection{trackedConn: h, conn: conn, peer: theirs.Identity, version: theirs.version}, theirs, nil
+	return &connection{trackedConn: h, conn: conn, peer: theirs.Identity}, theirs, nil
 }
 
 func (m *Mesh) authenticateInbound(h *trackedConn) (net.Conn, hello, error) {
@@ -115,10 +115,8 @@ func (m *Mesh) admitPeer(h hello, conn net.Conn) error {
 	}
 	switch h.purpose {
 	case forMessages, forCalls, forExpress, forBulk:
-		if h.purpose.existsIn(h.version) {
-			return nil
-		}
-	case forRaft, forSnapshots:
+		return nil
+	case forSnapshots:
 		if m.openTransport(h.group) == nil {
 			return &RefusedError{NotNow: true, Reason: fmt.Sprintf("raft group %d is not open on node %016x", h.group, self)}
 		}
@@ -137,7 +135,7 @@ func (m *Mesh) serve(ctx context.Context, c *connection, h hello) {
 		m.serveCalls(ctx, c)
 	case forExpress, forBulk:
 		m.serveLane(c)
-	case forRaft, forSnapshots:
+	case forSnapshots:
 		m.handToRaft(c, h)
 		return
 	}

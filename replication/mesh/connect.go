@@ -25,9 +25,8 @@ func dialTCP(ctx context.Context, addr string) (net.Conn, error) {
 // connection is a connection that has completed its handshake.
 type connection struct {
 	*trackedConn
-	conn    net.Conn // the tracked connection, or TLS on top of it
-	peer    Identity
-	version uint16
+	conn net.Conn // the tracked connection, or TLS on top of it
+	peer Identity
 }
 
 // connect dials a node.
@@ -46,9 +45,6 @@ func (m *Mesh) connectAddr(ctx context.Context, addr string, node uint64, p purp
 	}
 	var c *connection
 	err := m.inCommonVersion(func(version uint16) (err error) {
-		if !p.existsIn(version) {
-			return errNoLanes
-		}
 		c, err = m.connectIn(ctx, version, addr, node, p, group)
 		return err
 	})
@@ -101,7 +97,7 @@ func (m *Mesh) handshakeOutbound(h *trackedConn, version uint16, addr string, no
 		return nil, err
 	}
 	m.established(h)
-	return &connection{trackedConn: h, conn: conn, peer: peer, version: version}, nil
+	return &connection{trackedConn: h, conn: conn, peer: peer}, nil
 }
 
 // authenticateOutbound runs the TLS and mesh handshakes of the dialling side.

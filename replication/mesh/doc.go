@@ -47,10 +47,6 @@
 // compressed with S2. Its deadlines are measured from the last progress. Entries are not compressed, because their latency matters
 // more. An entry larger than 2 MiB is sent ahead of its AppendEntries request, in calls of 512 KiB (pieces.go).
 //
-// With a peer of protocol version 2, each group instead has a raft.NetworkTransport with its own connections. The mesh works around
-// two bugs of that transport: it retries at once if a pooled connection is dead (retryStale), and it keeps a pipeline from blocking
-// forever (pipeline.go).
-//
 // # Wire format
 //
 // Numbers are little endian. With TLS all of this is encrypted. The dialling side starts:
@@ -75,7 +71,7 @@
 // The length in the hello counts the bytes after node. Version, length and node have the same position in every version, so that any
 // two nodes can identify each other. A proof is an HMAC-SHA256, keyed with the secret, of a label that names the side, the whole hello
 // of the dialling side, and the whole hello of the accepting side. In a rejection the label also includes the reason. The purpose is 1
-// for messages, 2 for calls, 3 for one Raft group, 4 for a Raft snapshot, 5 for the express lane, and 6 for the bulk lane.
+// for messages, 2 for calls, 4 for a Raft snapshot, 5 for the express lane, and 6 for the bulk lane.
 //
 // After the handshake, for messages, calls and lanes:
 //
@@ -85,8 +81,8 @@
 //	        | 2 (1) id (8) body, the response
 //	        | 3 (1) id (8) text, the error of a failed handler
 //
-// The mesh defines two call kinds itself: 255 for a piece of a log entry, and 254 for TimeoutNow, which versions before 0.6.0 exchange
-// only on a lane. Their responses are empty:
+// The mesh defines two call kinds itself: 255 for a piece of a log entry, and 254 for TimeoutNow, whose frame on a lane lacks the
+// term. Their responses are empty:
 //
 //	piece       = group (4) term (8) index (8) offset (8) bytes
 //	timeout now = group (4) address, from Raft's header
@@ -103,24 +99,24 @@
 //
 // The bytes of an append are each entry's extensions and data, in order.
 //
-// Each side sends a ping when it has sent nothing else for a second. A Raft connection carries the output of raft.NetworkTransport. A
-// snapshot connection carries the same, but as an S2 stream in the direction from the dialling side.
+// Each side sends a ping when it has sent nothing else for a second. A snapshot connection carries the output of
+// raft.NetworkTransport, as an S2 stream in the direction from the dialling side.
 //
 // # Versions
 //
-// Releases 0.1.0 to 0.3.0 use version 2. Version 3 adds the lanes, and is otherwise the same.
+// All releases since 0.4.0 use version 3. Version 2 is not supported.
 //
-// A node supports its own version and the previous one, which allows rolling
+// A node supports its own version and that of the previous release, which allows rolling
 // upgrades. The accepting side replies in the version of the hello that it received. If it does not support that version, it replies
 // in its own version and closes the connection. If that is the dialling side's previous version, the dialling side redials with it.
 // Neither side caches the result, so both use the newer version as soon as both support it. Until then each connection to the older
-// node is dialled twice (release 0.1.0 logs a rejected connection once a minute). Two nodes without a common version both log their
+// node is dialled twice. Two nodes without a common version both log their
 // versions (VersionError). That closes the connection and has no other effect.
 //
 // Downgrade protection: a man in the middle may answer or modify the first hello, so that the dialling side believes the other node to
 // be older. The dialling side then redials in the older version, but verifies the claim before it does anything else. When the
-// accepting side replies in a version older than its own, the group field of its hello holds its newest version (release 0.1.0 ignores
-// the field; 0 means the version of the hello). The proofs cover both hellos, including their versions. If the attacker removes the
+// accepting side replies in a version older than its own, the group field of its hello holds its newest version (0 means the version
+// of the hello). The proofs cover both hellos, including their versions. If the attacker removes the
 // number, the proofs are invalid and the handshake fails. If the attacker leaves it, the dialling side rejects the connection. Two
 // nodes that both support a newer version therefore never use an older one. The attacker can only keep them from connecting, which is
 // always possible. A proof can't be reused in a handshake of another version, because the hellos differ. Without a secret, only TLS

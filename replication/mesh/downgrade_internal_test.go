@@ -14,16 +14,16 @@ func speaker(node uint64, version uint16) party {
 	return party{self: Identity{Node: node, Boot: 1, Cluster: "c"}, secret: []byte("s"), version: version}
 }
 
-// An attacker claims that a node of version 3 supports only version 2. The dialling side redials in version 2, and then detects the
+// An attacker claims that a node of version 4 supports only version 3. The dialling side redials in version 3, and then detects the
 // downgrade.
 func TestDowngradeIsNoticed(t *testing.T) {
-	forged, err := speaker(2, 2).hello(2, 0, 0)
+	forged, err := speaker(2, 3).hello(3, 0, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = speaker(1, 3).dial(&script{Reader: strings.NewReader(string(forged.raw))}, 3, 2, forCalls, 0)
+	_, err = speaker(1, 4).dial(&script{Reader: strings.NewReader(string(forged.raw))}, 4, 2, forCalls, 0)
 	var older *olderError
-	if !errors.As(err, &older) || older.version != 2 {
+	if !errors.As(err, &older) || older.version != 3 {
 		t.Fatalf("the forged hello brings %v", err)
 	}
 	for name, row := range map[string]struct {
@@ -31,7 +31,7 @@ func TestDowngradeIsNoticed(t *testing.T) {
 		dials   string             // the error of the dialling side
 		accepts string
 	}{
-		"as it was said":  {func([]byte) {}, "but it supports version 3", "but it supports version 3"},
+		"as it was said":  {func([]byte) {}, "but it supports version 4", "but it supports version 4"},
 		"with a lie more": {withoutNewest, "different cluster secrets", "different cluster secrets"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -51,7 +51,7 @@ func withoutNewest(hello []byte) {
 	binary.LittleEndian.PutUint32(hello[prefixSize+8+8+nonceSize+1:], 0)
 }
 
-// handshakeThrough runs a version 2 handshake through a man in the middle, between two sides that support version 3, and returns both
+// handshakeThrough runs a version 3 handshake through a man in the middle, between two sides that support version 4, and returns both
 // results.
 func handshakeThrough(t *testing.T, between func(hello []byte)) (dials, accepts error) {
 	t.Helper()
@@ -59,7 +59,7 @@ func handshakeThrough(t *testing.T, between func(hello []byte)) (dials, accepts 
 	right, far := net.Pipe()
 	done := make(chan error, 1)
 	go func() {
-		_, err := speaker(2, 3).accept(far, func(hello) error { return nil })
+		_, err := speaker(2, 4).accept(far, func(hello) error { return nil })
 		_ = far.Close()
 		done <- err
 	}()
@@ -77,7 +77,7 @@ func handshakeThrough(t *testing.T, between func(hello []byte)) (dials, accepts 
 		_ = left.Close()
 		forwarded <- struct{}{}
 	}()
-	_, dials = speaker(1, 3).dial(near, 2, 2, forCalls, 0)
+	_, dials = speaker(1, 4).dial(near, 3, 2, forCalls, 0)
 	accepts = <-done
 	for _, c := range []net.Conn{near, left, right} {
 		_ = c.Close()

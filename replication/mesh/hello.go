@@ -26,8 +26,8 @@ type purpose uint8
 const (
 	forMessages  purpose = 1 + iota // ordered messages, from the dialling side to the other
 	forCalls                        // the dialling side's requests, and their responses
-	forRaft                         // a connection of a Raft group's transport
-	forSnapshots                    // like forRaft, for one snapshot; compressed towards the accepting side
+	_                               // version 2 had connections for each Raft group
+	forSnapshots                    // one snapshot of a Raft group; compressed towards the accepting side
 	forExpress                      // the lane for the Raft requests of all groups, as long as they are small
 	forBulk                         // the lane for the appends that exceed the budget of the express lane
 )
@@ -38,8 +38,6 @@ func (p purpose) String() string {
 		return "messages"
 	case forCalls:
 		return "calls"
-	case forRaft:
-		return "raft"
 	case forSnapshots:
 		return "snapshots"
 	case forExpress:
@@ -49,9 +47,6 @@ func (p purpose) String() string {
 	}
 	return fmt.Sprintf("purpose %d", uint8(p))
 }
-
-// existsIn reports whether a protocol version has the purpose.
-func (p purpose) existsIn(version uint16) bool { return p < forExpress || version >= laneProtocol }
 
 const (
 	magic        = "millrace"

@@ -21,9 +21,6 @@ const (
 	laneQueue = 2 * bulkBudget
 )
 
-// errNoLanes is returned for a peer that uses protocol version 2, in which each group has its own connections.
-var errNoLanes = errors.New("the peer does not support multiplexed Raft connections")
-
 // lane is the dialling side of a connection that carries the Raft requests of all groups to one peer, and their responses. It needs no
 // timeout: the peer responds to every request within raftTime, and a silent peer loses its connections.
 type lane struct {
@@ -53,9 +50,6 @@ func (m *Mesh) lane(node uint64, p purpose) (*lane, error) {
 	key := laneKey{node, p}
 	if l, ok := m.lanes.Load(key); ok {
 		return l.(*lane), nil
-	}
-	if m.linkVersion(node) < laneProtocol {
-		return nil, errNoLanes
 	}
 	l, err, _ := m.laneDials.Do(fmt.Sprint(key), func() (any, error) {
 		if l, ok := m.lanes.Load(key); ok {

@@ -6,20 +6,16 @@ import (
 	"net"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// layer is the raft.StreamLayer of one group. It dials nodes by ID, and accepts the connections that the mesh passes to it.
+// layer is the raft.StreamLayer of one group's snapshots. It dials nodes by ID, and accepts the connections that the mesh passes to it.
 type layer struct {
-	mesh    *Mesh
-	group   uint32
-	purpose purpose // purpose of the connections that it dials
+	mesh  *Mesh
+	group uint32
 
-	dials    atomic.Uint64 // dial attempts
-	ends     atomic.Uint64 // connections closed
 	accepted chan net.Conn // never closed
 	closed   chan struct{} // closed by Close
 
@@ -27,9 +23,9 @@ type layer struct {
 	open map[*raftConn]struct{}
 }
 
-func newLayer(m *Mesh, group uint32, p purpose) *layer {
+func newLayer(m *Mesh, group uint32) *layer {
 	return &layer{
-		mesh: m, group: group, purpose: p,
+		mesh: m, group: group,
 		accepted: make(chan net.Conn),
 		closed:   make(chan struct{}),
 		open:     map[*raftConn]struct{}{},
@@ -66,14 +62,13 @@ func (l *layer) Accept() (net.Conn, error) {
 
 // Dial implements raft.StreamLayer.
 func (l *layer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	l.dials.Add(1)
 	node, err := nodeOf(string(address))
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	c, err := l.mesh.connect(ctx, node, l.purpose, l.group)
+	c, err := l.mesh.connect(ctx, node, forSnapshots, l.group)
 	if err != nil {
 		return nil, err
 	}
@@ -81,10 +76,7 @@ func (l *layer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Con
 	if !l.track(conn) {
 		return nil, net.ErrClosed
 	}
-	if l.purpose == forSnapshots {
-		return newCompressing(conn), nil
-	}
-	return conn, nil
+	return newCompressing(conn), nil
 }
 
 // handToRaft passes an accepted connection to the transport of its group, which then owns it.
@@ -95,10 +87,7 @@ func (m *Mesh) handToRaft(c *connection, h hello) {
 		return
 	}
 	conn := newRaftConn(t.layer, c)
-	var handed net.Conn = conn
-	if h.purpose == forSnapshots {
-		handed = newDecompressing(conn)
-	}
+	handed := newDecompressing(conn)
 	if !t.layer.track(conn) {
 		return
 	}
@@ -124,7 +113,6 @@ func (l *layer) track(c *raftConn) bool {
 }
 
 func (l *layer) untrack(c *raftConn) {
-	l.ends.Add(1)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.open, c)

@@ -23,8 +23,7 @@ type link struct {
 	mesh *Mesh
 	peer uint64
 	// up is the current connection, or nil.
-	up      atomic.Pointer[frames]
-	version atomic.Uint32 // the protocol version of up
+	up atomic.Pointer[frames]
 	// dialled has capacity 1. It signals that the peer has just dialled this node, and so is reachable.
 	dialled chan struct{}
 	stop    context.CancelFunc // nil until started; guarded by mesh.mu
@@ -100,14 +99,6 @@ func (m *Mesh) Links() map[uint64]LinkState {
 	return all
 }
 
-// linkVersion returns the protocol version of the link to a node, or this node's own version if the link is down.
-func (m *Mesh) linkVersion(node uint64) uint16 {
-	if l := (*m.links.Load())[node]; l != nil && l.up.Load() != nil {
-		return uint16(l.version.Load())
-	}
-	return m.options.version
-}
-
 func (l *link) run(ctx context.Context) {
 	defer l.ended()
 	if l.after != nil {
@@ -149,7 +140,6 @@ func (l *link) serve(ctx context.Context, c *connection) error {
 	stop := context.AfterFunc(ctx, func() { _ = c.conn.Close() })
 	defer stop()
 	s := newFrames(c.conn, l.mesh.options.QueueBytes)
-	l.version.Store(uint32(c.version))
 	l.up.Store(s)
 	l.mesh.logger.Info("connected to node", "node", fmt.Sprintf("%016x", l.peer), "addr", c.peer.Addr)
 	l.mesh.notifyWatchers(l.peer, true)

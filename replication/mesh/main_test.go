@@ -33,8 +33,7 @@ type cluster struct {
 	mu      sync.Mutex        // guards addrs
 	addrs   map[uint64]string
 	nodes   map[uint64]*node
-	queue   int    // QueueBytes for new nodes; 0 for the default
-	version uint16 // the protocol version of new nodes; 0 for the newest
+	queue   int // QueueBytes for new nodes; 0 for the default
 }
 
 type node struct {
@@ -68,7 +67,6 @@ func (c *cluster) addr(id uint64) (string, bool) {
 func (c *cluster) options(id uint64) mesh.Options {
 	c.t.Helper()
 	o := mesh.Options{Secret: "open sesame", Resolve: c.addr, QueueBytes: c.queue}
-	mesh.SpeakVersion(&o, c.version)
 	var err error
 	addr := fmt.Sprintf("node%d", id)
 	if c.network != nil {

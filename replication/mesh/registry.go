@@ -10,7 +10,7 @@ import (
 
 // maxInbound bounds the connections that one process may have open to this node, per purpose and group. A further connection closes
 // the oldest, which is most likely dead, since a peer needs fewer.
-var maxInbound = map[purpose]int{forMessages: 1, forCalls: 4, forRaft: 16, forSnapshots: 4, forExpress: 1, forBulk: 1}
+var maxInbound = map[purpose]int{forMessages: 1, forCalls: 4, forSnapshots: 4, forExpress: 1, forBulk: 1}
 
 // registry tracks every open connection so that the mesh can close it: at shutdown, when its peer has gone silent or restarted, or
 // when a newer connection replaces it.

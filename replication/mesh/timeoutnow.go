@@ -3,7 +3,6 @@ package mesh
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 
 	"github.com/hashicorp/raft"
 )
@@ -13,17 +12,13 @@ import (
 const kindTimeoutNow Kind = 254
 
 // TimeoutNow implements raft.Transport.
-func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+func (t *transport) TimeoutNow(_ raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
 	node, err := t.nodeAt(target)
 	if err != nil {
 		return err
 	}
 	body := append(binary.LittleEndian.AppendUint32(nil, t.layer.group), args.Addr...)
 	_, err = t.layer.mesh.Call(context.Background(), node, kindTimeoutNow, body)
-	var remote *RemoteError
-	if errors.As(err, &remote) && remote.Text == unknownKind(node, kindTimeoutNow) { // a version before 0.6.0
-		return t.exchange(target, args, resp, func() error { return t.NetworkTransport.TimeoutNow(id, target, args, resp) })
-	}
 	return err
 }
 

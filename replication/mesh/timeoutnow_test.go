@@ -17,29 +17,22 @@ func sendTimeoutNow(c *cluster) error {
 	return c.nodes[1].Transport(7).TimeoutNow("2", "2", request, new(raft.TimeoutNowResponse))
 }
 
-// Only an older node gets the message without its term: a rejection must not be retried that way.
 func TestTimeoutNowKeepsItsTerm(t *testing.T) {
-	for older, want := range map[bool]string{false: "1@5", true: "1"} {
-		both(t, func(t *testing.T, c *cluster) {
-			c.linked(2, func(_ uint64, m *mesh.Mesh) {
-				if older {
-					m.HandleCall(254, nil)
-				}
-			})
-			got, ended := make(chan string, 2), make(chan struct{})
-			defer close(ended)
-			go answer(c.nodes[2].Transport(7), ended, func(rpc raft.RPC) {
-				got <- string(rpc.Command.(*raft.TimeoutNowRequest).Addr)
-				rpc.Respond(&raft.TimeoutNowResponse{}, errors.New("rejected"))
-			})
-			if err := sendTimeoutNow(c); err == nil || len(got) != 1 {
-				t.Fatalf("%d messages arrived: %v", len(got), err)
-			}
-			if address := <-got; address != want {
-				t.Errorf("the address is %q, want %q", address, want)
-			}
+	both(t, func(t *testing.T, c *cluster) {
+		c.linked(2, nil)
+		got, ended := make(chan string, 2), make(chan struct{})
+		defer close(ended)
+		go answer(c.nodes[2].Transport(7), ended, func(rpc raft.RPC) {
+			got <- string(rpc.Command.(*raft.TimeoutNowRequest).Addr)
+			rpc.Respond(&raft.TimeoutNowResponse{}, errors.New("rejected"))
 		})
-	}
+		if err := sendTimeoutNow(c); err == nil || len(got) != 1 {
+			t.Fatalf("%d messages arrived: %v", len(got), err)
+		}
+		if address := <-got; address != "1@5" {
+			t.Errorf("the address is %q, want 1@5", address)
+		}
+	})
 }
 
 func TestGoldenTimeoutNow(t *testing.T) {

@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"errors"
 	"io"
 	"log/slog"
 	"sync/atomic"
@@ -15,9 +14,6 @@ const (
 	// raftTime is how long Raft waits for a peer that makes no progress. The links detect a dead peer sooner; this timeout is for a
 	// peer with a slow disk.
 	raftTime = 5 * time.Second
-	// pooled is the number of pooled connections per group and peer without lanes: one for heartbeats, one for the rest. Pipelines and
-	// snapshots use separate connections.
-	pooled = 2
 )
 
 // transport is the Raft transport of one group. It sends requests on the lanes that all groups share.
@@ -25,12 +21,9 @@ type transport struct {
 	consumer         chan raft.RPC
 	heartbeatHandler atomic.Pointer[func(raft.RPC)]
 
-	// NetworkTransport has connections of its own. It receives snapshots, and exchanges all requests with peers that have no lanes.
+	// NetworkTransport sends and receives only snapshots, each over a connection of its own.
 	*raft.NetworkTransport
 	layer *layer
-	// snapshots sends compressed snapshots over separate connections.
-	snapshots *raft.NetworkTransport
-	sending   *layer
 }
 
 var (
@@ -54,13 +47,11 @@ func (m *Mesh) Transport(group uint32) Transport {
 	if t := m.transports[group]; t != nil {
 		return t
 	}
-	layer, sending := newLayer(m, group, forRaft), newLayer(m, group, forSnapshots)
+	layer := newLayer(m, group)
 	t := &transport{
 		consumer:         make(chan raft.RPC),
-		NetworkTransport: raft.NewNetworkTransportWithConfig(m.raftConfig(layer, pooled)),
+		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Logger: raftLogger(m.logger), Stream: layer, Timeout: raftTime}),
 		layer:            layer,
-		snapshots:        raft.NewNetworkTransportWithConfig(m.raftConfig(sending, 0)),
-		sending:          sending,
 	}
 	m.transports[group] = t
 	go t.relay()
@@ -87,19 +78,7 @@ func (t *transport) relay() {
 func (t *transport) Consumer() <-chan raft.RPC { return t.consumer }
 
 // SetHeartbeatHandler implements raft.Transport.
-func (t *transport) SetHeartbeatHandler(handler func(raft.RPC)) {
-	t.heartbeatHandler.Store(&handler)
-	t.NetworkTransport.SetHeartbeatHandler(handler)
-}
-
-func (m *Mesh) raftConfig(stream raft.StreamLayer, pool int) *raft.NetworkTransportConfig {
-	return &raft.NetworkTransportConfig{
-		Logger:  raftLogger(m.logger),
-		Stream:  stream,
-		MaxPool: pool,
-		Timeout: raftTime,
-	}
-}
+func (t *transport) SetHeartbeatHandler(handler func(raft.RPC)) { t.heartbeatHandler.Store(&handler) }
 
 // openTransport returns the open transport of a group, nil if there is none.
 func (m *Mesh) openTransport(group uint32) *transport {
@@ -116,16 +95,7 @@ func (t *transport) Close() error {
 		delete(m.transports, t.layer.group)
 	}
 	m.mu.Unlock()
-	// NetworkTransport closes the layers, and the layers close their connections. That ends the goroutines of
-	// the transport.
-	_ = t.NetworkTransport.Close()
-	_ = t.snapshots.Close()
-	return nil
-}
-
-// InstallSnapshot implements raft.Transport.
-func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.snapshots.InstallSnapshot(id, target, args, resp, data)
+	return t.NetworkTransport.Close() // with its layer and the connections, which ends the transport's goroutines
 }
 
 // AppendEntries implements raft.Transport.
@@ -135,46 +105,38 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if err != nil {
 		return err
 	}
-	return t.exchange(target, message, resp, func() error { return t.NetworkTransport.AppendEntries(id, target, message, resp) })
+	return t.exchange(target, message, resp)
 }
 
 // RequestVote implements raft.Transport.
-func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return t.exchange(target, args, resp, func() error { return t.NetworkTransport.RequestVote(id, target, args, resp) })
+func (t *transport) RequestVote(_ raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	return t.exchange(target, args, resp)
 }
 
 // RequestPreVote implements raft.WithPreVote.
-func (t *transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return t.exchange(target, args, resp, func() error { return t.NetworkTransport.RequestPreVote(id, target, args, resp) })
+func (t *transport) RequestPreVote(_ raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	return t.exchange(target, args, resp)
 }
 
 // AppendEntriesPipeline implements raft.Transport.
-func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+func (t *transport) AppendEntriesPipeline(_ raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	node, err := t.nodeAt(target)
 	if err != nil {
 		return nil, err
 	}
-	_, err = t.layer.mesh.lane(node, forExpress)
-	if errors.Is(err, errNoLanes) {
-		return t.dedicatedPipeline(id, target)
-	}
-	if err != nil {
+	if _, err := t.layer.mesh.lane(node, forExpress); err != nil {
 		return nil, err
 	}
 	return newLanePipeline(t.layer.mesh, node, t.layer.group), nil
 }
 
-// exchange sends a request on a lane, and waits for the response. If the peer has no lanes, it calls dedicated instead.
-func (t *transport) exchange(target raft.ServerAddress, request, response any, dedicated func() error) error {
+// exchange sends a request on a lane, and waits for the response.
+func (t *transport) exchange(target raft.ServerAddress, request, response any) error {
 	node, err := t.nodeAt(target)
 	if err != nil {
 		return err
 	}
-	err = t.layer.mesh.exchange(node, t.layer.group, request, response)
-	if errors.Is(err, errNoLanes) {
-		return t.retryStale(dedicated)
-	}
-	return err
+	return t.layer.mesh.exchange(node, t.layer.group, request, response)
 }
 
 // nodeAt returns the node to which a request is addressed. It fails if the transport is closed.
@@ -183,20 +145,6 @@ func (t *transport) nodeAt(target raft.ServerAddress) (uint64, error) {
 		return 0, raft.ErrTransportShutdown
 	}
 	return nodeOf(string(target))
-}
-
-// retryStale retries an RPC that failed on a pooled connection. The connection may have died long ago with the peer's previous
-// process, and a vote lost that way would cost an election. An error that the peer returned is not retried. Raft's transport keeps the
-// connection after such an error and closes it after any other, which is how retryStale distinguishes the two.
-func (t *transport) retryStale(rpc func() error) error {
-	for try := 0; ; try++ {
-		dials, ends, began := t.layer.dials.Load(), t.layer.ends.Load(), time.Now()
-		err := rpc()
-		answered := t.layer.ends.Load() == ends
-		if err == nil || answered || try == pooled || t.layer.dials.Load() != dials || time.Since(began) >= raftTime {
-			return err
-		}
-	}
 }
 
 // raftLogger forwards the transport's log lines at debug level. Each is either logged by Raft as well, or concerns a closed

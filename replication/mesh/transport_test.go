@@ -17,18 +17,6 @@ import (
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 )
 
-// eachTransport is like both, but runs the test with dedicated connections (version 2) and with lanes.
-func eachTransport(t *testing.T, test func(*testing.T, *cluster)) {
-	for _, version := range []uint16{2, 3} {
-		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
-			both(t, func(t *testing.T, c *cluster) {
-				c.version = version
-				test(t, c)
-			})
-		})
-	}
-}
-
 func TestGroupsElectAndReplicate(t *testing.T) {
 	t.Parallel()
 	both(t, func(t *testing.T, c *cluster) {
@@ -102,7 +90,7 @@ func answer(transport raft.Transport, ended <-chan struct{}, with func(raft.RPC)
 
 // The other nodes' pools still have connections to a restarted node's old process. They must not cost a vote.
 func TestVoteOverDeadConnection(t *testing.T) {
-	eachTransport(t, func(t *testing.T, c *cluster) {
+	both(t, func(t *testing.T, c *cluster) {
 		c.linked(2, nil)
 		one, two := c.nodes[1].Transport(1), c.nodes[2].Transport(1)
 		ask := func() error {
@@ -219,7 +207,7 @@ func TestLargeEntriesOverSlowLink(t *testing.T) {
 	})
 }
 
-// A large entry arrives intact, also on a node of an older version. Entries that would make a request too large are left for the next
+// A large entry arrives intact. Entries that would make a request too large are left for the next
 // request.
 func TestLargeEntryArrivesWhole(t *testing.T) {
 	for name, older := range map[string]bool{"in pieces": false, "on an older node": true} {
@@ -298,7 +286,7 @@ func TestSnapshotOfDeadLeader(t *testing.T) {
 
 // Raft may send once more after it has stopped reading responses. That must not block.
 func TestPipelineTakesMoreThanIsConsumed(t *testing.T) {
-	eachTransport(t, func(t *testing.T, c *cluster) {
+	both(t, func(t *testing.T, c *cluster) {
 		for id := uint64(1); id <= 2; id++ {
 			c.start(c.options(id), nil)
 		}
@@ -336,7 +324,7 @@ func TestPipelineTakesMoreThanIsConsumed(t *testing.T) {
 
 // A request that the follower answered with an error is not retried: the result would be the same, and the entries may be large.
 func TestRefusedAppendIsSentOnce(t *testing.T) {
-	eachTransport(t, func(t *testing.T, c *cluster) {
+	both(t, func(t *testing.T, c *cluster) {
 		c.linked(2, nil)
 		leads, follows := c.nodes[1].Transport(1), c.nodes[2].Transport(1)
 		came, end := make(chan struct{}, 100), make(chan struct{})

@@ -8,10 +8,8 @@ import (
 const (
 	// protocol is the version of the protocol between nodes. See doc.go for how to raise it.
 	protocol = 3
-	// laneProtocol is the first version in which the Raft groups share connections.
-	laneProtocol = 3
-	// firstProtocol is the version of the first release. No node supports an older one.
-	firstProtocol = 2
+	// firstProtocol is the oldest supported version.
+	firstProtocol = 3
 )
 
 // VersionError is the error of a handshake between two nodes without a common protocol version. It is not a *RefusedError, so that it
@@ -22,9 +20,13 @@ type VersionError struct {
 }
 
 func (e *VersionError) Error() string {
-	return fmt.Sprintf("cluster protocol version mismatch: node %016x uses version %d, node %016x uses version %d",
+	return fmt.Sprintf("cluster protocol version mismatch: node %016x uses version %d, node %016x uses version %d; "+
+		"upgrade one release at a time",
 		e.node, e.speaks, e.other, e.otherSpeaks)
 }
+
+// IsOlder reports whether the peer claims to be a given node, and has the older version.
+func (e *VersionError) IsOlder(node uint64) bool { return e.other == node && e.otherSpeaks < e.speaks }
 
 // errNewer ends a handshake whose dialling side uses the next version. That side also supports this version, and redials.
 var errNewer = errors.New("the peer uses a newer protocol version, and is expected to reconnect with this one")

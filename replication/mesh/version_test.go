@@ -26,7 +26,7 @@ func (c *cluster) speaking(prepare func(uint64, *mesh.Mesh), versions ...uint16)
 
 // During a rolling upgrade the nodes run two versions. All features work between them as between nodes of one version.
 func TestMixedVersions(t *testing.T) {
-	for _, versions := range [][2]uint16{{2, 3}, {3, 2}, {3, 3}, {3, 4}} {
+	for _, versions := range [][2]uint16{{3, 3}, {3, 4}, {4, 3}} {
 		t.Run(fmt.Sprintf("%d and %d", versions[0], versions[1]), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, meshtest.New())
@@ -70,12 +70,12 @@ func joinBySnapshot(t *testing.T, c *cluster) {
 	same(t, members, 20)
 }
 
-// Nodes of versions 2 and 4 have no common version. Both log that, whichever dials. Neither exits, and both keep working with a node
-// of version 3.
+// Nodes of versions 3 and 5 have no common version. Both log that, whichever dials. Neither exits, and both keep working with a node
+// of version 4.
 func TestVersionsTooFarApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, meshtest.New())
-		c.speaking(answering, 2, 3, 4)
+		c.speaking(answering, 3, 4, 5)
 		for from, to := range map[uint64]uint64{1: 3, 3: 1} {
 			_, err := c.nodes[from].Call(context.Background(), to, kindEcho, nil)
 			var apart *mesh.VersionError
@@ -86,7 +86,7 @@ func TestVersionsTooFarApart(t *testing.T) {
 		}
 		for _, id := range []uint64{1, 3} {
 			waittest.Until(t, "a line in the log", func() bool { return strings.Contains(c.nodes[id].log.String(), "connection between nodes rejected") })
-			for _, says := range []string{"node 0000000000000001", "node 0000000000000003", "version 2", "version 4"} {
+			for _, says := range []string{"node 0000000000000001", "node 0000000000000003", "version 3", "version 5"} {
 				if text := c.nodes[id].log.String(); !strings.Contains(text, says) {
 					t.Errorf("node %d does not say %s: %s", id, says, text)
 				}
@@ -96,6 +96,17 @@ func TestVersionsTooFarApart(t *testing.T) {
 					t.Errorf("node %d calls node %d: %v", from, to, err)
 				}
 			}
+		}
+	})
+}
+
+func TestVersion2IsRejected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, meshtest.New())
+		c.speaking(answering, 2, 3)
+		_, err := c.nodes[2].Call(context.Background(), 1, kindEcho, nil)
+		if mismatch, ok := errors.AsType[*mesh.VersionError](err); !ok || !mismatch.IsOlder(1) || mismatch.IsOlder(3) {
+			t.Errorf("got %v, want that node 1 is older", err)
 		}
 	})
 }

@@ -31,7 +31,7 @@ func (s *script) Write(p []byte) (int, error) { return s.said.Write(p) }
 func sample(version uint16) hello {
 	h := hello{
 		Identity: Identity{Node: 0x1122, Boot: 0x3344, Instance: 0x5566, Cluster: "c0ffee", Addr: "10.0.0.1:7000"},
-		version:  version, purpose: forRaft, group: 7,
+		version:  version, purpose: 3, group: 7,
 	}
 	copy(h.nonce[:], "01234567890123456789012345678901")
 	return h
@@ -69,10 +69,8 @@ func wireFormat(t *testing.T, version uint16) {
 	}{{"hello", h.raw}, {"refusal", refusal.Bytes()}, {"proof", proof.Bytes()}, {"copy", copy.Bytes()}, {"denial", denial.Bytes()}, {"frames", frames[0]}} {
 		text.WriteString(part.name + "\n" + hex.Dump(part.bytes))
 	}
-	if version >= laneProtocol {
-		for _, frame := range laneSampleFrames() {
-			text.WriteString("lane\n" + hex.Dump(frame))
-		}
+	for _, frame := range laneSampleFrames() {
+		text.WriteString("lane\n" + hex.Dump(frame))
 	}
 	golden := fmt.Sprintf("testdata/wire.%d.golden", version)
 	if *update {
@@ -322,14 +320,14 @@ func TestRegistryReplaces(t *testing.T) {
 		t.Errorf("%d replaced, the first open: %v", n, open)
 	}
 	for i := range 40 {
-		if _, n := open(1, forRaft, uint32(i%2)); n != 0 && i < 32 || n != 1 && i >= 32 {
-			t.Errorf("Raft connection %d replaces %d", i, n)
+		if _, n := open(1, forSnapshots, uint32(i%2)); n != 0 && i < 8 || n != 1 && i >= 8 {
+			t.Errorf("snapshot connection %d replaces %d", i, n)
 		}
 	}
-	if _, open := r.open[second]; !open || len(r.open) != 33 {
+	if _, open := r.open[second]; !open || len(r.open) != 9 {
 		t.Errorf("%d open, the link: %v", len(r.open), open)
 	}
-	if _, n := open(2, forCalls, 0); n != 33 || len(r.open) != 1 {
+	if _, n := open(2, forCalls, 0); n != 9 || len(r.open) != 1 {
 		t.Errorf("a new boot replaces %d, %d are open", n, len(r.open))
 	}
 	r.end()
@@ -345,7 +343,7 @@ func TestRestartIsLoggedOnce(t *testing.T) {
 	restarts := 0
 	for i := range 40 {
 		h := r.register(nopConn{})
-		r.claim(h, Identity{Node: 1, Boot: uint64(i / 10)}, forRaft, uint32(i), i%2 == 0)
+		r.claim(h, Identity{Node: 1, Boot: uint64(i / 10)}, forSnapshots, uint32(i), i%2 == 0)
 		if _, restarted := r.establish(h); restarted {
 			restarts++
 		}
@@ -389,7 +387,7 @@ func TestSilenceSparesNewConnections(t *testing.T) {
 		open := func(node uint64) (near, far net.Conn) {
 			near, far = net.Pipe()
 			h := r.register(near)
-			r.claim(h, Identity{Node: node}, forRaft, 0, true)
+			r.claim(h, Identity{Node: node}, forSnapshots, 0, true)
 			return near, far
 		}
 		_, old := open(1)
