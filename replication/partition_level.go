@@ -5,6 +5,9 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/replication/entry"
 )
 
 // Level returns the feature level of the state. Commands that need at most this level may be submitted.
@@ -20,6 +23,52 @@ func (p *Partition) Raise(to uint32) error {
 	}
 	_, err := p.leadership.proposeNothing()
 	return err
+}
+
+// RaiseBeforeRun is Raise for a standalone node between Start and Run. It logs an entry at once.
+func (p *Partition) RaiseBeforeRun(to uint32) error {
+	if err := p.Raise(to); err != nil || p.Level() >= to {
+		return err
+	}
+	return p.standalone.logEmpty(p.standalone.solo.entry.Index + 1)
+}
+
+// StoredLevel returns the feature level at the end of a log that is not open yet, committed or not.
+func StoredLevel(s Stores) (uint32, error) {
+	first, err := s.Log.FirstIndex()
+	if err != nil {
+		return 0, err
+	}
+	last, err := s.Log.LastIndex()
+	for index := last; err == nil && index >= max(first, 1); index-- {
+		var l raft.Log
+		if err = s.Log.GetLog(index, &l); err == nil && l.Type == raft.LogCommand {
+			e, err := entry.Read(l.Data)
+			return uint32(e.Level), err
+		}
+	}
+	if err != nil {
+		return 0, err
+	}
+	return snapshotLevel(s.Snapshots)
+}
+
+func snapshotLevel(snapshots raft.SnapshotStore) (uint32, error) {
+	list, err := snapshots.List()
+	if err != nil || len(list) == 0 {
+		return feature.First, err
+	}
+	_, source, err := snapshots.Open(list[0].ID)
+	if err != nil {
+		return 0, err
+	}
+	defer source.Close()
+	sections, ok := sectionsOf(source)
+	if !ok {
+		return 0, ErrSnapshot
+	}
+	head, err := ReadHead(sections)
+	return head.Level, err
 }
 
 // haltLocked halts the replica at an entry that cannot be applied. The state stays as it was before that entry: no later entry is

@@ -73,12 +73,17 @@ func (sa *standalone) beginTerm(last uint64, begun bool) error {
 	if sa.p.state.time == 0 {
 		sa.p.state.level.wanted.Store(sa.p.Knows) // the data directory is new, so no older version will have to read it
 	}
-	first := raft.Log{Index: last + 1, Term: sa.solo.term, Type: raft.LogCommand, Data: entry.AppendHeader(nil, sa.p.state.level.next(), 0)}
-	if err := sa.p.stores.Log.StoreLog(&first); err != nil {
+	return sa.logEmpty(last + 1)
+}
+
+// logEmpty stores and applies an entry without requests, while Solo builds none.
+func (sa *standalone) logEmpty(index uint64) error {
+	l := raft.Log{Index: index, Term: sa.solo.term, Type: raft.LogCommand, Data: entry.AppendHeader(nil, sa.p.state.level.next(), 0)}
+	if err := sa.p.stores.Log.StoreLog(&l); err != nil {
 		return err
 	}
-	sa.p.applier.apply(&first)
-	sa.solo.entry = raft.Log{Index: first.Index, Term: first.Term, Type: raft.LogCommand}
+	sa.p.applier.apply(&l)
+	sa.solo.entry = raft.Log{Index: l.Index, Term: l.Term, Type: raft.LogCommand}
 	return nil
 }
 

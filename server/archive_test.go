@@ -32,17 +32,24 @@ func newSite(t *testing.T) *site {
 // start starts the node with a host name, and returns it with a client.
 func (s *site) start(host string, change ...func(*config.Config)) (*process, *servertest.Client) {
 	s.t.Helper()
+	return s.launch(host, change...).awaitReady(s.t), s.dial(host)
+}
+
+func (s *site) launch(host string, change ...func(*config.Config)) *process {
 	c := servertest.Config(append([]func(*config.Config){servertest.InBubble}, change...)...)
 	c.Dir, c.Addr = "/"+host, host+":7001"
 	if c.Clustered() {
 		c.ClusterAddr = host + ":7000"
 	}
 	o := Outside{FS: s.disk, Listen: s.network.Listen, Dial: s.network.Dial(host + ":7000"), Table: s.table}
-	p := launchWith(s.t, o, c, s.log).awaitReady(s.t)
-	conn, err := s.network.Dial("client:1")(s.t.Context(), c.Addr)
+	return launchWith(s.t, o, c, s.log)
+}
+
+func (s *site) dial(host string) *servertest.Client {
+	conn, err := s.network.Dial("client:1")(s.t.Context(), host+":7001")
 	must.OK(s.t, err)
 	s.t.Cleanup(func() { _ = conn.Close() })
-	return p, servertest.NewClient(conn)
+	return servertest.NewClient(conn)
 }
 
 func archiving(c *config.Config) { c.BackupTo, c.BackupLog = backupDir, true }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,7 +14,6 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
@@ -169,74 +167,6 @@ func TestNewCommandInATransaction(t *testing.T) {
 	if err := live(t, disk, commandstest.OlderTable("append"), nil); !errors.Is(err, replication.ErrNewer) {
 		t.Errorf("the older version: %v", err)
 	}
-}
-
-func TestStandaloneNodeWarnsUntilItsLevelIsRaised(t *testing.T) {
-	t.Parallel()
-	disk := newDisk()
-	must.OK(t, live(t, disk, commandstest.TableAt(3), func(*servertest.Client) {}))
-	for _, want := range []bool{true, false} {
-		var log strings.Builder
-		p := run(t, func() (*Node, error) {
-			return OpenFS(disk, servertest.Config(), slog.New(slog.NewTextHandler(&log, nil)))
-		}).awaitReady(t)
-		dial(t, p).Must(t, "MILLRACE UPGRADE")
-		must.OK(t, p.stop(t))
-		if strings.Contains(log.String(), "node-level-too-low") != want {
-			t.Errorf("want a warning: %t; log: %s", want, &log)
-		}
-	}
-}
-
-func TestUpgradeConvertsOrderedGroupsAndEndsTheirWarning(t *testing.T) {
-	t.Parallel()
-	disk, log := newDisk(), new(servertest.Log)
-	open := func(table *commands.Table) *process {
-		return run(t, func() (*Node, error) {
-			return OpenOn(t.Context(), Outside{FS: disk, Table: table}, servertest.Config(servertest.InPartitions(2)), slog.New(slog.NewTextHandler(log, nil)))
-		}).awaitReady(t)
-	}
-	p := open(commandstest.TableAt(4))
-	c := dial(t, p)
-	c.Must(t, "XQ.TOPIC topic SHARDS 2 KEY k")
-	c.Expect(t, `
-		XGROUP CREATE capped g 0 MKSTREAM
-		XQ.SET capped MAXLEN 100
-		XQ.SET capped GROUP g ACKWAIT 9000000 DEADLETTER 1 {capped}.dead`)
-	for _, key := range []string{"jobs", "topic"} {
-		c.Expect(t, strings.ReplaceAll(`
-			XADD @ * k a
-			XADD @ * k a
-			XGROUP CREATE @ g 0
-			XQ.SET @ GROUP g ACKWAIT 9000000 ORDERBY k
-			XREADGROUP GROUP g c STREAMS @ >
-			XPENDING @ g => ^.2`, "@", key))
-	}
-	must.OK(t, p.stop(t))
-	c = dial(t, open(control.NewTable()))
-	const names = "capped / g, jobs / g and topic / g"
-	waittest.Until(t, "the log names the groups", func() bool { return strings.Contains(log.End(), names) })
-	c.Expect(t, `MILLRACE OVERVIEW => "queue-level-too-low","bad":false.*`+names)
-	c.Must(t, "MILLRACE UPGRADE")
-	has := func(command, text string) bool { return strings.Contains(fmt.Sprint(c.Must(t, command)), text) }
-	waittest.Until(t, "the groups are converted", func() bool {
-		return has("XQ.INFO jobs", "lag-blocked 1") && has("XQ.INFO topic", "lag-blocked 1")
-	})
-	waittest.Until(t, "the warning ends", func() bool { return !has("MILLRACE OVERVIEW", `"kind":"queue-level-too-low"`) })
-}
-
-// Go workers try DEADID unasked, which must not prevent a downgrade.
-func TestDeadIDKeepsTheLevel(t *testing.T) {
-	t.Parallel()
-	disk, older := newDisk(), commandstest.TableAt(feature.JobRecords-1)
-	must.OK(t, live(t, disk, older, func(c *servertest.Client) { c.Must(t, "SET k a") }))
-	must.OK(t, live(t, disk, control.NewTable(), func(c *servertest.Client) {
-		if got := fmt.Sprint(c.Do(t, "XQ.NACK s g c FATAL IDS 1 0-0 DEADID 0-0")); !strings.Contains(got, "not available yet") {
-			t.Error(got)
-		}
-		c.Must(t, "SET k b")
-	}))
-	must.OK(t, live(t, disk, older, func(*servertest.Client) {}))
 }
 
 func wantLevel(t *testing.T, when string, p *process, want uint32) {

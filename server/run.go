@@ -108,6 +108,9 @@ func (n *Node) startPartitions(ctx, runCtx context.Context, wg *sync.WaitGroup) 
 	if err := n.partitions.Snapshotter.FreeSpace(); err != nil {
 		return err
 	}
+	if err := n.partitions.RaiseToFloor(); err != nil {
+		return err
+	}
 	n.partitions.Run(runCtx, wg)
 	wg.Go(func() { n.disk.Packs.Repair(runCtx) })
 	if err := n.awaitRole(ctx); err != nil {

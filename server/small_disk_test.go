@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
@@ -65,7 +66,7 @@ func TestUpgradeOnASmallDiskKeepsAcceptingWrites(t *testing.T) {
 				if added := addUntilFull(t, c, 200); added < 24 || added == 200 {
 					t.Fatalf("the node accepted %d MiB", added)
 				}
-				if _, level := p.partitions.Levels(); level != 4 {
+				if _, level := p.partitions.Levels(); level != feature.Floor {
 					t.Errorf("the level is %d", level)
 				}
 				for full := false; !full; {

@@ -33,10 +33,13 @@
 //
 //	go test ./integration/golden -run TestScriptsReplayAs -args -programs DIRECTORY
 //
-// Until a data directory is upgraded, its release can still open it. By default the tests simulate the release with the current code,
-// restricted to the release's level. To use the release's real binary:
+// Replies and digests are compared at the release's own level, with the current code restricted to that level. The data is checked again
+// after a normal start, which raises it to the floor.
 //
-//	go test ./integration/golden -run TestReleaseReopensItsDataDirs -args -version 0.5.0 -program PATH
+// Until a data directory is upgraded, the last release can still open it. By default the tests simulate it in the same way. To use its
+// real binary:
+//
+//	go test ./integration/golden -run TestReleaseReopensItsDataDirs -args -version 0.8.0 -program PATH
 //
 // DEBUG DIGEST is a hash of the snapshot bytes. A version that computes it differently updates the hashes in the old transcripts,
 // after they have passed with the old algorithm. All other replies never change.

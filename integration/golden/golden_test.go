@@ -14,6 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -69,8 +70,8 @@ func (k kind) nodes() []string {
 	return []string{"node-1", "node-2", "node-3"}
 }
 
-// The current code opens a data directory written by a release. The node gives the same replies as the release, and accepts writes.
-// Until the directory is upgraded, the release can still open it. After the upgrade, the directory also opens from new snapshots.
+// At a release's level, the current code opens its data directory, and gives the same replies and digests, also to further writes. After
+// the raise to the floor, the previous release can open the directory. After the upgrade, it also opens from new snapshots.
 func TestDataDirsOfReleasesOpen(t *testing.T) {
 	each(t, func(t *testing.T, release string, k kind) {
 		if k.clustered() {
@@ -78,6 +79,7 @@ func TestDataDirsOfReleasesOpen(t *testing.T) {
 		}
 		dir := t.TempDir()
 		m := newMachine(k, dir, unpack(t, filepath.Join(release, k.name+".tar.zst"), dir))
+		m.table = tableOf(release)
 		nodes := m.start(t)
 		for _, n := range nodes {
 			ask(t, filepath.Join(release, k.name+".txt"), n.Addr)
@@ -87,16 +89,41 @@ func TestDataDirsOfReleasesOpen(t *testing.T) {
 		}
 		snapshots(t, nodes)
 		resume(t, release, nodes[0].Addr)
-		level := levelOf(t, nodes[0].Addr)
-		if since := feature.VersionOf(level); since != filepath.Base(release) {
-			t.Errorf("the directory needs version %s", since)
+		if level := levelOf(t, nodes[0].Addr); level != m.table.Level() {
+			t.Errorf("the directory needs version %s", feature.VersionOf(level))
 		}
-		nodes = m.reopen(t, nodes, control.NewTable().WithLevel(level)) // simulates the release
+		m.stop(t, nodes)
+
+		m.table = control.NewTable()
+		nodes = m.start(t)
+		nodes = m.reopen(t, nodes, control.NewTable().WithLevel(max(feature.Floor, tableOf(release).Level()))) // simulates a rollback
 		nodes = m.reopen(t, nodes, control.NewTable())
 		upgrade(t, nodes[0].Addr)
 		snapshots(t, nodes)
 		m.stop(t, m.reopen(t, nodes, control.NewTable()))
 	})
+}
+
+// A node that opens a release's directory raises it to the floor, and no further. It still has all data.
+func TestDataSurvivesTheRaiseToTheFloor(t *testing.T) {
+	each(t, func(t *testing.T, release string, k kind) {
+		if k.clustered() {
+			suite.Heavy(t, suite.Gate, "waits for an election; the standalone node has the same commands")
+		}
+		if k.clustered() && tableOf(release).Level() != feature.Rules {
+			suite.Heavy(t, suite.Trials, "a further cluster; that of 0.4.0 has the most to convert")
+		}
+		dir := t.TempDir()
+		m := newMachine(k, dir, unpack(t, filepath.Join(release, k.name+".tar.zst"), dir))
+		nodes := m.start(t)
+		askRaised(t, filepath.Join(release, k.name+".txt"), nodes[0].Addr)
+		m.stop(t, nodes)
+	})
+}
+
+// tableOf returns the current commands, restricted to the level of a release. Up to 0.8.0, a node with them does not raise its level.
+func tableOf(release string) *commands.Table {
+	return control.NewTable().WithLevel(uint32(slices.Index(feature.Versions[:], strings.TrimSuffix(filepath.Base(release), "-dev"))))
 }
 
 // each runs a test for each data directory of each release.

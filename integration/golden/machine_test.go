@@ -2,6 +2,7 @@ package golden
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -10,11 +11,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 const patience = waittest.Patience
@@ -27,6 +32,7 @@ type machine struct {
 	dir   string
 	ahead time.Duration   // offset from the real clock; usually negative
 	table *commands.Table // the command table to use; nil for the current one
+	disk  vfs.FS          // nil for the real one
 
 	mu     sync.Mutex // guards listen
 	listen map[string]string
@@ -87,7 +93,7 @@ func (m *machine) stop(t *testing.T, nodes []*running) {
 // reopen restarts the nodes with the given command table, and checks that their state is unchanged.
 func (m *machine) reopen(t *testing.T, nodes []*running, table *commands.Table) []*running {
 	t.Helper()
-	before := digest(t, nodes[0].Addr)
+	before := freeze(t, nodes)
 	m.stop(t, nodes)
 	m.table = table
 	nodes = m.start(t)
@@ -99,10 +105,28 @@ func (m *machine) reopen(t *testing.T, nodes []*running, table *commands.Table) 
 	return nodes
 }
 
+// freeze waits until maintenance has converted the groups, and returns the digest. It pauses the nodes, so that they log no buffered
+// reads afterward.
+func freeze(t *testing.T, nodes []*running) string {
+	t.Helper()
+	last := ""
+	waittest.Until(t, "the state stays the same", func() bool {
+		previous := last
+		awaitWrites(t, nodes[0].Addr) // takes as long as a step of maintenance
+		last = digest(t, nodes[0].Addr)
+		return last == previous
+	})
+	for _, n := range nodes {
+		c := redis.NewClient(&redis.Options{Addr: n.Addr, ReadTimeout: patience})
+		must.OK(t, errors.Join(c.Do(t.Context(), "CLIENT", "PAUSE", patience.Milliseconds(), "WRITE").Err(), c.Close()))
+	}
+	return digest(t, nodes[0].Addr)
+}
+
 func (m *machine) outside() server.Outside {
 	return server.Outside{
-		Table: m.table,
-		Wall:  func() time.Time { return time.Now().Round(0).Add(m.ahead) },
+		FS: m.disk, Table: m.table,
+		Wall: func() time.Time { return time.Now().Round(0).Add(m.ahead) },
 		Listen: func(addr string) (net.Listener, error) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			if err == nil {

@@ -1,6 +1,7 @@
 package golden
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -8,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -20,6 +23,27 @@ func ask(t *testing.T, transcript, addr string) {
 	}
 	defer target.Close()
 	commandstest.Play(t, transcript, keepData{target, transcript})
+}
+
+// askRaised is like ask for a node that has raised the data to the floor. It skips the replies that depend on the level.
+func askRaised(t *testing.T, transcript, addr string) {
+	t.Helper()
+	release := filepath.Dir(transcript)
+	level := tableOf(release).Level()
+	if got := levelOf(t, addr); got != max(level, feature.Floor) {
+		t.Errorf("the node serves at level %d", got)
+	}
+	skipped := []string{`DEBUG DIGEST`}
+	if level < feature.JobRecords { // it gains fields
+		skipped = append(skipped, `XQ\.INFO .*`)
+	}
+	if level == feature.Rules { // jobs that ORDERBY has passed over are no longer pending
+		skipped = append(skipped, `XPENDING (topic|\{queue\}|\{rules\}).*`, `XINFO STREAM \{queue\} FULL`, `DEBUG DIGEST-VALUE .*\{queue\}.*`)
+	}
+	steps := regexp.MustCompile(`(?m)^> (` + strings.Join(skipped, "|") + `)\n.*\n(3\| .*\n)?`)
+	copied := filepath.Join(t.TempDir(), filepath.Base(release)+" "+filepath.Base(transcript))
+	must.OK(t, os.WriteFile(copied, steps.ReplaceAll(must.Get(os.ReadFile(transcript))(t), nil), 0o600))
+	ask(t, copied, addr)
 }
 
 // keepData is a target that keeps its data between the sections of a transcript.

@@ -57,8 +57,13 @@ func TestBackupsOfReleasesCanBeRestored(t *testing.T) {
 func answersAsBefore(t *testing.T, dir string, written time.Time, transcript string) {
 	t.Helper()
 	m := newMachine(kinds[0], dir, written)
+	m.table = tableOf(filepath.Dir(transcript))
 	nodes := m.start(t)
 	ask(t, transcript, nodes[0].Addr)
+	m.stop(t, nodes)
+	m.table = nil
+	nodes = m.start(t)
+	askRaised(t, transcript, nodes[0].Addr)
 	m.stop(t, nodes)
 }
 

@@ -274,6 +274,9 @@ func (c *Cluster) Ready(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := c.Versions.raiseToFloor(ctx); err != nil {
+		return err
+	}
 	c.ready.Store(true)
 	for _, other := range state.Nodes() {
 		if other.ID != c.o.Node && c.Links.get(other.ID).up {

@@ -29,6 +29,7 @@ type Versions struct {
 	// risesIn is the time until the cluster's log feature level is raised, according to the leader of the meta group. It is 0 if no
 	// raise is pending.
 	risesIn atomic.Int64
+	raising atomic.Bool // see IsRaisingToFloor
 }
 
 // LevelOf returns the cluster's log feature level.

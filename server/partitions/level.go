@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -9,7 +10,8 @@ import (
 )
 
 // Levels returns the lowest and the highest feature level of the partitions. Commands of the lowest level are allowed in every log. A
-// binary must support the highest level to open the data directory.
+// binary must support the highest level to open the data directory. Only on a standby is the lowest level below the floor: elsewhere,
+// a replica below it is still catching up.
 func (s *Set) Levels() (lowest, highest uint32) {
 	lowest = s.o.Table.Level()
 	all := s.All()
@@ -19,7 +21,45 @@ func (s *Set) Levels() (lowest, highest uint32) {
 	for _, pt := range all {
 		lowest, highest = min(lowest, pt.Level()), max(highest, pt.Level())
 	}
+	if !s.Follows() {
+		lowest = max(lowest, s.floor())
+	}
 	return lowest, highest
+}
+
+func (s *Set) floor() uint32 { return feature.FloorOf(s.o.Table.Level()) }
+
+// awaitsFloor reports whether a replica must reach the floor before it serves clients or does maintenance. A sealed one rejects writes,
+// and its level cannot rise.
+func (pt *Partition) awaitsFloor() bool {
+	return pt.Level() < pt.set.floor() && !pt.Follows() && !pt.Follower.Sealed()
+}
+
+// RaiseToFloor raises the partitions of a standalone primary to the floor, between Start and Run.
+func (s *Set) RaiseToFloor() error {
+	if !slices.ContainsFunc(s.All(), (*Partition).awaitsFloor) {
+		return s.wantFloor(s.All()) // for a promotion, or an aborted demotion
+	}
+	for _, pt := range s.All() {
+		if err := pt.RaiseBeforeRun(s.floor()); err != nil {
+			return fmt.Errorf("raise partition %s to feature level %d: %w", pt.ID, s.floor(), err)
+		}
+	}
+	s.logRaised(s.floor(), "start")
+	return nil
+}
+
+// wantFloor makes the next entries of replicas that do not lead yet carry the floor.
+func (s *Set) wantFloor(all []*Partition) (err error) {
+	for _, pt := range all {
+		err = errors.Join(err, pt.Raise(s.floor()))
+	}
+	return err
+}
+
+func (s *Set) logRaised(level uint32, cause string) {
+	s.o.Logger.Info("feature level raised; older versions can no longer open the data directory",
+		"level", level, "version", feature.VersionOf(level), "command", cause)
 }
 
 // Allows returns an error if commands of a feature level may not be written to the logs yet. A standalone node raises its level
@@ -38,8 +78,7 @@ func (s *Set) Allows(level uint32, what string) error {
 				return err
 			}
 		}
-		s.o.Logger.Info("feature level raised; older versions can no longer open the data directory",
-			"level", level, "version", feature.VersionOf(level), "command", what)
+		s.logRaised(level, what)
 	}
 	for was := s.allowed.Load(); was < level && !s.allowed.CompareAndSwap(was, level); was = s.allowed.Load() {
 	}

@@ -188,7 +188,7 @@ func (s *stateMachine) Maintenance(timeMs int64, leads bool) *replication.Reques
 		return nil
 	}
 	next := s.Commands.FlushSeen
-	if leads {
+	if leads && !s.pt.awaitsFloor() {
 		next = s.steps.Next
 	}
 	args := next(timeMs)
@@ -200,7 +200,7 @@ func (s *stateMachine) Maintenance(timeMs int64, leads bool) *replication.Reques
 
 func (s *stateMachine) NextMaintenance(leads bool) int64 {
 	next := s.Commands.NextFlushSeen()
-	if leads {
+	if leads && !s.pt.awaitsFloor() {
 		next = s.Commands.NextMaintenance()
 	}
 	if until, paused := s.front().Paused(); paused && next != 0 {

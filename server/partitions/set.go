@@ -162,7 +162,9 @@ func Open(o Options) (*Set, error) {
 func (s *Set) All() []*Partition { return *s.all.Load() }
 
 // maintains reports whether this node proposes a partition's background changes: it leads the partition, and is not a standby.
-func (s *Set) maintains(pt *Partition) bool { return !pt.Follows() && (s.Solo != nil || pt.Leads()) }
+func (s *Set) maintains(pt *Partition) bool {
+	return !pt.Follows() && !pt.awaitsFloor() && (s.Solo != nil || pt.Leads())
+}
 
 // Get returns the node's replica of a partition, or nil.
 func (s *Set) Get(id replication.PartitionID) *Partition {
@@ -205,15 +207,20 @@ func (s *Set) start(ctx context.Context, pt *Partition, member func(group uint32
 	return err
 }
 
-// Ready blocks until the replicas for which needed returns true have all previously acknowledged writes. It is for cluster nodes.
+// Ready blocks until the replicas for which needed returns true have all previously acknowledged writes, and have reached
+// the floor. It is for cluster nodes.
 func (s *Set) Ready(ctx context.Context, needed func(*Partition) bool) error {
 	return s.eachConcurrently(func(pt *Partition) error {
 		for needed(pt) { // the partition may be placed on other nodes meanwhile
+			ready := pt.ready
+			if syncx.Closed(ready) && pt.unready == nil && pt.awaitsFloor() {
+				ready = nil // until the next tick
+			}
 			select {
 			case <-ctx.Done():
 				return ctx.Err()
-			case <-pt.ready:
-				if needed(pt) {
+			case <-ready:
+				if (pt.unready != nil || !pt.awaitsFloor()) && needed(pt) {
 					return pt.unready
 				}
 			case <-pt.replaces:

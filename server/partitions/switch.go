@@ -89,7 +89,8 @@ func (f *Follower) replace(ctx context.Context, follows, anew bool, member func(
 		return errors.Join(failed, f.set.Snapshotter.take(nil))
 	}
 	f.set.list(all)
-	failed = f.set.eachConcurrently(func(pt *Partition) error { return f.set.start(ctx, pt, member) })
+	failed = f.set.wantFloor(all) // not in the promotion's entries, which nodes of 0.8.0 must build identically
+	failed = errors.Join(failed, f.set.eachConcurrently(func(pt *Partition) error { return f.set.start(ctx, pt, member) }))
 	for i, pt := range all {
 		close(old[i].replaces)
 		if pt.opened {

@@ -6,6 +6,18 @@ const (
 	Newest = uint32(len(Versions) - 1)
 )
 
+// Floor is the lowest level at which a primary serves. A node replays older logs at their levels, and
+// then raises them to this one, at which the previous release can still open them.
+const Floor = 8
+
+// FloorOf returns the floor of the release whose highest level is knows. Those up to 0.8.0 have none.
+func FloorOf(knows uint32) uint32 {
+	if knows <= Floor {
+		return First
+	}
+	return Floor
+}
+
 // Versions maps each level to the release that introduced it. A release gets one level for all of its additions to the log.
 var Versions = [...]string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0", 5: "0.5.0", 6: "0.6.0", 7: "0.7.0", 8: "0.8.0", 9: "0.9.0"}
 

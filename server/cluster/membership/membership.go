@@ -187,6 +187,9 @@ func (m *Membership) Meta() *partitions.Meta {
 // previously acknowledged writes.
 func (m *Membership) Start(ctx, runCtx context.Context, wg *sync.WaitGroup) error {
 	m.runCtx, m.running = runCtx, wg
+	if err := m.Cluster.Versions.CheckPeers(ctx); err != nil {
+		return err
+	}
 	if err := m.partitions.OpenIn(ctx, m.Cluster.Membership); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/backup/standby"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -89,6 +90,9 @@ func (h *Health) WaitsFor() string {
 		}
 		if reached, members, is := h.o.Membership.Cluster.Links.Minority(); is {
 			return fmt.Sprintf("this node is waiting for a quorum: %d of %d nodes are reachable", reached, members)
+		}
+		if h.o.Membership.Cluster.Versions.IsRaisingToFloor() {
+			return fmt.Sprintf("this node is raising the cluster to feature level %d, which needs a quorum and free disk space", feature.Floor)
 		}
 	}
 	if text := h.o.Standby.WaitsFor(); text != "" {
