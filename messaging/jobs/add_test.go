@@ -161,19 +161,6 @@ func TestDelayedAndRecurringJobs(t *testing.T) {
 	}
 }
 
-func TestBrokersFieldsSkipTypedJobs(t *testing.T) {
-	t.Parallel()
-	s := newFixture(t)
-	//lint:ignore SA1019 released programs set them
-	s.Broker().UniqueBy, s.Broker().MaxLen = "key", 1
-	if first, second := s.add(echo, "", jobs.Options{Key: "k"}), s.add(echo, "", jobs.Options{Key: "k"}); first == second {
-		t.Error("the second job was dropped")
-	}
-	if stream, _ := s.settings(); stream != "" {
-		t.Errorf("the stream has %s", stream)
-	}
-}
-
 func TestTypedJobsOnRedisNameTheVersion(t *testing.T) {
 	t.Parallel()
 	q := must.Get(jobs.Open(redistest.StartURL(t), "jobs"))(t)

@@ -43,8 +43,6 @@ func Open(url, name string) (*Queue, error) {
 
 // NewQueue returns the queue with a name, on a broker that it may share with others.
 func NewQueue(b *millrace.Broker, name string) *Queue {
-	// This exempts the queue from the broker's deprecated fields. Without settings, it cannot fail.
-	_ = b.Configure(context.Background(), name, millrace.TopicSettings{})
 	return &Queue{broker: b, name: name, status: messaging.Queue{Broker: b, Topic: name, Group: Group}}
 }
 

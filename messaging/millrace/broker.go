@@ -1,6 +1,7 @@
 package millrace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,25 +26,6 @@ type Broker struct {
 	// means the server's default of 100 s. The maximum is 30 days, or 1 day in Redis. The broker never
 	// shortens the window of an existing topic. Extending it makes the server forget the topic's IDs.
 	Remember time.Duration
-	// MaxLen, MaxAge, MaxBytes, Refuse and RefuseBytes are the fields of TopicSettings, for every topic
-	// that the broker publishes to, except those of Configure and of typed jobs. They replace a topic's
-	// limits at the first message. The first three skip a compacted topic, unless CompactBy is set.
-	//
-	// Deprecated: Use Configure, which changes one topic.
-	MaxLen int64
-	// Deprecated: Use Configure, which changes one topic.
-	MaxAge time.Duration
-	// Deprecated: Use Configure, which changes one topic.
-	MaxBytes, Refuse, RefuseBytes int64
-	// UniqueBy, CompactBy, Tombstone and CompactAfter apply to the same topics, except dead-letter
-	// topics, and stay set there. Each of those topics then drops messages that share a value.
-	//
-	// Deprecated: Use Configure, which changes one topic.
-	UniqueBy string
-	// Deprecated: Use Configure, which changes one topic.
-	CompactBy, Tombstone string
-	// Deprecated: Use Configure, which changes one topic.
-	CompactAfter time.Duration
 	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
 	// up to 256, and needs Millrace 0.4.0 on every node. Message.Key selects the shard. Existing topics are used as they are, with or
 	// without Shards. Limits of length and size apply to each shard.
@@ -52,14 +34,14 @@ type Broker struct {
 	// Otherwise they do so if its COMPACTBY field is not that of Message.Key. The field is then the default
 	// for Message.Key, and a true TOMBSTONE field is a header. It does not apply to a Consumer with Defaults.
 	ChangeFeeds bool
-	// Logger receives the warnings about the deprecated fields; default slog.Default.
+	// Logger receives a warning if a topic keeps a longer window than Remember; default slog.Default.
 	Logger *slog.Logger
 
 	client  redis.UniversalClient
 	links   links
 	waits   *waitSlots
 	sharer  sharer
-	warned  sync.Map                  // see warnOnce
+	warned  sync.Map                  // the topics for which warnOfWindow has logged
 	slow    atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
 	dedupAt atomic.Int64              // the Unix time until which the server is assumed to lack DEDUP
 	onceAt  atomic.Int64              // the Unix time until which the server is assumed to lack ONCE
@@ -67,15 +49,14 @@ type Broker struct {
 	mu         sync.Mutex
 	server     *capabilities     // nil if not known yet
 	configured map[string]layout // topics whose settings were sent to the server
-	exempt     map[string]int64  // the topics of Configure, each with its MaxLen on Redis
-	firstKeyed string            // the first topic to which UniqueBy or CompactBy was applied
+	maxLens    map[string]int64  // the MaxLen of Configure for each topic, on Redis
 
 	transactionsChecked time.Time // when the user was last found to be allowed MULTI and EXEC
 }
 
 // New returns a Broker that uses an existing client, which Close closes. The client's own retries should be disabled.
 func New(c redis.UniversalClient) *Broker {
-	b := &Broker{client: c, waits: newWaitSlots(c), configured: map[string]layout{}, exempt: map[string]int64{}}
+	b := &Broker{client: c, waits: newWaitSlots(c), configured: map[string]layout{}, maxLens: map[string]int64{}}
 	b.sharer.topics = map[string]*addQueue{}
 	hookDials(c, &b.links)
 	return b
@@ -161,7 +142,7 @@ func (b *Broker) window() time.Duration {
 
 // add adds messages of one topic, and sets stored[i] to the entry ID if the server has confirmed message i.
 func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Message, stored []string) error {
-	l, err := b.configureTopic(ctx, has, &msgs[0])
+	l, err := b.configureTopic(ctx, has, msgs[0].Topic)
 	if err != nil {
 		return err
 	}
@@ -239,9 +220,8 @@ func (b *Broker) addConfigured(ctx context.Context, has *capabilities, l layout,
 	return b.Failure(err)
 }
 
-// configureTopic sends the settings of a message's topic to the server, once, and returns the topic's layout.
-func (b *Broker) configureTopic(ctx context.Context, has *capabilities, m *messaging.Message) (layout, error) {
-	topic := m.Topic
+// configureTopic sends the settings of a topic to the server, once, and returns the topic's layout.
+func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic string) (layout, error) {
 	b.mu.Lock()
 	l, done := b.configured[topic]
 	b.mu.Unlock()
@@ -250,9 +230,6 @@ func (b *Broker) configureTopic(ctx context.Context, has *capabilities, m *messa
 	}
 	l, err := b.ensureTopic(ctx, has, topic)
 	if err != nil {
-		return l, err
-	}
-	if err := b.applyFields(ctx, has, m, l); err != nil {
 		return l, err
 	}
 	if err := b.setDeduplication(ctx, has, topic); err != nil {
@@ -285,11 +262,18 @@ func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic 
 	info, wanted := redisconn.FieldsOf(reply), int64(b.window()/time.Second)
 	seconds := info.Int("idmp-duration")
 	if seconds > wanted {
-		b.warnOnce("the topic keeps its deduplication window, which is longer than Remember; use XCFGSET to shorten it",
-			topic, "window", time.Duration(seconds)*time.Second)
+		b.warnOfWindow(topic, time.Duration(seconds)*time.Second)
 	}
 	if seconds >= wanted && info.Int("idmp-maxsize") >= int64(has.maxIDMPSize) {
 		return nil
 	}
 	return b.onStream(ctx, topic, []any{"XCFGSET", topic, "IDMP-DURATION", max(seconds, wanted), "IDMP-MAXSIZE", has.maxIDMPSize})
+}
+
+// warnOfWindow logs once for a topic, although each failure configures the topic again.
+func (b *Broker) warnOfWindow(topic string, window time.Duration) {
+	if _, logged := b.warned.LoadOrStore(topic, true); !logged {
+		cmp.Or(b.Logger, slog.Default()).Warn("the topic keeps its deduplication window, which is longer than Remember; use XCFGSET to shorten it",
+			"topic", topic, "window", window)
+	}
 }

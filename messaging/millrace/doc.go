@@ -15,7 +15,6 @@
 //
 //  1. A retry is postponed to the server only if it keeps its order, its limits and its count of attempts.
 //  2. Adds that share a round trip succeed, fail and are cancelled independently.
-//  3. The Broker's deprecated fields never apply to a topic that was passed to Configure.
 //
 // It imports messaging, failover, errcode and xqreply.
 package millrace

@@ -46,8 +46,7 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 	if !has.jobs {
 		return "", needsJobs(fmt.Sprintf("adding a job to %q", e.Topic), errTooOld)
 	}
-	m := messaging.Message{Topic: e.Topic}
-	l, err := b.configureTopic(ctx, has, &m)
+	l, err := b.configureTopic(ctx, has, e.Topic)
 	if err != nil {
 		return "", err
 	}

@@ -254,9 +254,9 @@ func TestLimitsAndConsumerIdleSurviveASecondMember(t *testing.T) {
 	url := millracetest.Run(t).URL()
 	for _, shards := range []int{0, 2} {
 		b := mustOpen(t, url)
-		b.Shards, b.MaxAge, b.MaxBytes, b.Refuse, b.RefuseBytes = shards, time.Microsecond, 7000, 8, 9000
-		b.Remember = time.Millisecond
+		b.Shards, b.Remember = shards, time.Millisecond
 		j := newJobs(t, b, fmt.Sprint("jobs", shards))
+		must.OK(t, b.Configure(t.Context(), j.Topic, millrace.TopicSettings{MaxAge: time.Microsecond, MaxBytes: 7000, Refuse: 8, RefuseBytes: 9000}))
 		j.subscribe()
 		j.subscribe()
 		j.add("", "")

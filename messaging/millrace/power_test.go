@@ -129,7 +129,10 @@ func TestBounds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer b.Close()
-	b.MaxLen, b.Remember = 10, time.Hour
+	b.Remember = time.Hour
+	if err := b.Configure(t.Context(), "orders", millrace.TopicSettings{MaxLen: 10}); err != nil {
+		t.Fatal(err)
+	}
 	p := messaging.Producer{Broker: b}
 	first := messaging.Message{ID: "first", Topic: "orders"}
 	if err := p.Publish(t.Context(), first); err != nil {

@@ -49,7 +49,7 @@ func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 	if !has.noEvict {
 		return b.Publish(ctx, m)
 	}
-	l, err := b.configureTopic(ctx, has, &m)
+	l, err := b.configureTopic(ctx, has, m.Topic)
 	if err != nil {
 		return err
 	}

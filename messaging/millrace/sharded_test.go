@@ -72,14 +72,11 @@ func (s sharded) want(shards int, length string) {
 }
 
 func (s sharded) createdAndRecreated() {
-	s.broker.Shards, s.broker.Remember, s.broker.MaxLen = 4, time.Hour, 100
+	s.broker.Shards, s.broker.Remember = 4, time.Hour
 	for _, keys := range []string{"01230", "00111", "01234"} {
 		s.publish(keys)
 		s.publish(keys) // duplicates
 		s.want(4, "5")
-		if info := s.do("XQ.INFO"); !strings.Contains(info, "MAXLEN 100") {
-			s.Errorf("no retention in %s", info)
-		}
 		s.do("DEL")
 	}
 }

@@ -46,9 +46,6 @@ type TopicSettings struct {
 // Producer.Publish does. A program can call it at each start. It rejects a change that combines
 // compaction with a retention limit, so that keys would lose their values, unless the call names both.
 //
-// From then on, the broker's deprecated fields do not apply to the topic. With empty settings, that is
-// the only effect, and Configure does not contact the server.
-//
 // Redis supports only MaxLen. There it applies while this broker publishes, and deletes the oldest
 // messages even if they are unread.
 func (b *Broker) Configure(ctx context.Context, topic string, s TopicSettings) error {
@@ -58,10 +55,6 @@ func (b *Broker) Configure(ctx context.Context, topic string, s TopicSettings) e
 	if s.DeleteAcked && s.MaxLen != 0 {
 		return messaging.Permanent(fmt.Errorf("configure topic %q: DeleteAcked cannot be combined with MaxLen", topic))
 	}
-	b.mu.Lock()
-	maxLen := b.exempt[topic]
-	b.exempt[topic] = maxLen
-	b.mu.Unlock()
 	if s.words(layout{}) == nil {
 		return nil
 	}
@@ -127,8 +120,15 @@ func (b *Broker) configureWithoutAlter(has *capabilities, topic string, s *Topic
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.exempt[topic] = s.MaxLen
+	b.maxLens[topic] = s.MaxLen
 	return nil
+}
+
+// redisMaxLen returns the MAXLEN for an XADD to Redis, or 0.
+func (b *Broker) redisMaxLen(topic string) int64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.maxLens[topic]
 }
 
 func (s *TopicSettings) unsets(option string) bool {
@@ -193,11 +193,6 @@ func (b *Broker) streamSettings(ctx context.Context, has *capabilities, topic st
 		return nil, b.Failure(err)
 	}
 	return xqreply.InfoOf(reply).Settings, nil
-}
-
-func (b *Broker) isCompacted(ctx context.Context, has *capabilities, topic string) (bool, error) {
-	settings, err := b.streamSettings(ctx, has, topic)
-	return hasAny(settings, "COMPACTBY"), err
 }
 
 // hasAny reports whether the settings of a stream or a group include one of the options.
