@@ -35,7 +35,7 @@ type Consumer struct {
 	// free, Run returns ErrStuck.
 	Timeout time.Duration
 	// History is how long the status and result of a finished message are kept for Queue, and
-	// HistoryBytes limits their memory. They need Millrace 0.6; 0 keeps the group's setting.
+	// HistoryBytes limits their memory. They need Millrace; 0 keeps the group's setting.
 	History      time.Duration
 	HistoryBytes int64
 	// ConsumerIdle is the time, of at least a minute, after which Millrace forgets a member that was
@@ -80,10 +80,10 @@ func (c *Consumer) Run(ctx context.Context) error {
 	s := newSession(w, source)
 	s.filter, err = w.Rules.localFilter(source)
 	if s.jobs == nil && (w.History != 0 || w.HistoryBytes != 0) {
-		err = fmt.Errorf("%w: History needs Millrace 0.6, and a Group", errors.ErrUnsupported)
+		err = fmt.Errorf("%w: History needs Millrace and a Group", errors.ErrUnsupported)
 	}
 	if _, follows := source.(GroupSource); w.Defaults != nil && !follows {
-		err = fmt.Errorf("%w: Defaults need Millrace 0.6, and a Group", errors.ErrUnsupported)
+		err = fmt.Errorf("%w: Defaults need Millrace and a Group", errors.ErrUnsupported)
 	}
 	if err != nil {
 		return errors.Join(err, source.Close())

@@ -3,7 +3,7 @@ package messaging
 import "time"
 
 // GroupDefaults are the settings that a Consumer applies only when it sets up a new group, together
-// with a dead-letter topic. They need Millrace 0.6.
+// with a dead-letter topic. They need Millrace.
 type GroupDefaults struct {
 	History time.Duration // see Consumer.History
 	// DeleteAcked makes the topic delete each message once it is acknowledged. It is set only if the

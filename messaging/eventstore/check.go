@@ -58,7 +58,7 @@ func (s *Store) checkTopic(ctx context.Context, topic string) error {
 		return s.shardedError()
 	}
 	reply, err := s.Broker.Client().Do(ctx, "XQ.INFO", topic).Result()
-	if errcode.Is(err, errcode.NoSuchKey, errcode.NoPerm) || errcode.IsUnknown(err) || errcode.IsBelowLevel(err) {
+	if errcode.Is(err, errcode.NoSuchKey, errcode.NoPerm) || errcode.IsUnknown(err) {
 		return nil
 	}
 	if err != nil {

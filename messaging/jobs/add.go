@@ -47,7 +47,7 @@ type Options struct {
 	// Priority is from 0 to 255, and the highest runs first. It needs Queue.Prioritized.
 	Priority int
 	// Unique adds no job while one of the same type and value waits for its first attempt. Add then
-	// returns the ID of that job, which keeps its data. It needs Millrace 0.7.
+	// returns the ID of that job, which keeps its data.
 	Unique string
 }
 

@@ -74,7 +74,7 @@ func (q *Queue) check(v *view, o *Options) error {
 	case o.Unique == "":
 		return v.checkOrder(o)
 	case errcode.Is(v.err, errcode.UnknownCommand):
-		return unsupported("Unique needs Millrace 0.7")
+		return unsupported("Unique needs Millrace 0.8 or later")
 	case v.err != nil:
 		return q.broker.Failure(v.err)
 	}

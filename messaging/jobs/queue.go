@@ -15,7 +15,7 @@ const Group = "workers"
 var errNoName = errors.New("the queue has no name")
 
 // Queue is a stream or a sharded topic with typed jobs. Its methods are safe for concurrent use, and
-// retry through outages. It needs Millrace 0.6.
+// retry through outages. It needs Millrace.
 type Queue struct {
 	// Prioritized makes the queue run the jobs with the highest Options.Priority first. Otherwise it keeps
 	// the order of each Options.Key; it cannot do both. Set it before first use, in producers and workers.

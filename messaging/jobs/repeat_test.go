@@ -92,15 +92,3 @@ func TestDelayedJobWithAnIDNeedsNoLevel9(t *testing.T) {
 		t.Errorf("the node has left level 8: %v", err)
 	}
 }
-
-func TestDelayedJobNeedsNoLevel8(t *testing.T) {
-	t.Parallel()
-	q := must.Get(jobs.Open("redis://"+nodetest.UpgradedFrom(t, 7).Addr, "jobs"))(t)
-	defer q.Close()
-	for range 2 {
-		must.Get(echo.Add(t.Context(), q, "later", jobs.Options{Delay: time.Hour}))(t)
-	}
-	if counts := must.Get(q.Counts(t.Context()))(t); counts.Scheduled != 2 {
-		t.Errorf("got %+v, want 2 scheduled jobs", counts)
-	}
-}

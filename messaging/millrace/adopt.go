@@ -57,8 +57,7 @@ func (m *member) alterGroup(ctx context.Context, topic string, settings []any) e
 	if settings == nil {
 		return nil
 	}
-	err := m.client.Do(ctx, append([]any{"XQ.ALTER", topic, "GROUP", m.s.Group}, settings...)...).Err()
-	return m.jobFailure("Consumer.Defaults", err)
+	return m.Failure(m.client.Do(ctx, append([]any{"XQ.ALTER", topic, "GROUP", m.s.Group}, settings...)...).Err())
 }
 
 // checkAdoptable returns an error if the member would change what other workers of a group rely on.

@@ -27,7 +27,7 @@ type Broker struct {
 	// shortens the window of an existing topic. Extending it makes the server forget the topic's IDs.
 	Remember time.Duration
 	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
-	// up to 256, and needs Millrace 0.4.0 on every node. Message.Key selects the shard. Existing topics are used as they are, with or
+	// up to 256, and needs Millrace. Message.Key selects the shard. Existing topics are used as they are, with or
 	// without Shards. Limits of length and size apply to each shard.
 	Shards int
 	// ChangeFeeds makes groups read every compacted topic as a change feed, even if it is compacted later.
@@ -44,7 +44,6 @@ type Broker struct {
 	warned  sync.Map                  // the topics for which warnOfWindow has logged
 	slow    atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
 	dedupAt atomic.Int64              // the Unix time until which the server is assumed to lack DEDUP
-	onceAt  atomic.Int64              // the Unix time until which the server is assumed to lack ONCE
 
 	mu         sync.Mutex
 	server     *capabilities     // nil if not known yet
@@ -146,7 +145,7 @@ func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Me
 	if err != nil {
 		return err
 	}
-	if m := &msgs[0]; len(msgs) == 1 && has.queues {
+	if m := &msgs[0]; len(msgs) == 1 && has.millrace {
 		stored[0], err = b.addOne(ctx, m.Topic, l, addMessage(m, l.fields(m), l.addOptions()...))
 	} else {
 		err = b.addConfigured(ctx, has, l, msgs, stored)
@@ -200,7 +199,7 @@ func (b *Broker) addConfigured(ctx context.Context, has *capabilities, l layout,
 			identity := msgs[i].Identity()
 			adds[i].ProducerID, adds[i].IdempotentID = producer(identity), identity
 		}
-		if !has.queues {
+		if !has.millrace {
 			adds[i].MaxLen, adds[i].Approx = b.redisMaxLen(msgs[i].Topic), true
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // serverBuries reports whether the server can move the messages of a topic to the dead-letter topic.
 func (m *member) serverBuries(topic string) bool {
 	dead := m.deadLetterTopic(topic)
-	return m.has.queues && dead != topic && sameSlot(topic, dead)
+	return m.has.millrace && dead != topic && sameSlot(topic, dead)
 }
 
 // Bury implements messaging.Source. On Millrace it adds no dead letter if the message was cancelled,
@@ -35,7 +35,7 @@ func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) e
 // lastReported replaces ErrDeliveries with the error of the last attempt, if that was no crash. The
 // limit of attempts was then lowered while the message awaited its retry.
 func (m *member) lastReported(ctx context.Context, d *messaging.Delivery, cause error) error {
-	if !m.has.jobs || !errors.Is(cause, messaging.ErrDeliveries) {
+	if !m.has.millrace || !errors.Is(cause, messaging.ErrDeliveries) {
 		return cause
 	}
 	job, _ := xqreply.JobOf(m.client.Do(ctx, "XQ.JOB", d.Topic, m.s.Group, d.JobID)) // without a reply, cause stays

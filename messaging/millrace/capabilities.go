@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,13 +18,8 @@ import (
 
 // capabilities lists the optional server commands that this package can use.
 type capabilities struct {
-	queues      bool // the XQ commands
-	rules       bool // delivery rules in XQ.SET
-	shards      bool // XQ.TOPIC
-	jobs        bool // the errors, progress and results of jobs
-	keys        bool // UNIQUEBY and COMPACTBY
+	millrace    bool // the XQ commands, and XADD ... NOEVICT
 	idempotent  bool // XADD ... IDMP
-	noEvict     bool // XADD ... NOEVICT
 	claims      bool // XREADGROUP ... CLAIM
 	nacks       bool // XNACK
 	maxCount    bool // XREADGROUP ... MAXCOUNT and MAXSIZE
@@ -39,61 +35,94 @@ func (b *Broker) capabilities(ctx context.Context) (*capabilities, error) {
 	if known != nil {
 		return known, nil
 	}
-	info, err := b.client.Info(ctx, "server").Result()
-	if errcode.Is(err, errcode.NoPerm) {
-		info, err = b.inferInfo(ctx)
-	}
+	server, err := b.identify(ctx)
 	if err != nil {
 		return nil, b.Failure(err)
 	}
-	a := capabilitiesOf(info)
+	has := server.capabilities()
 	b.mu.Lock()
-	b.server = a
+	b.server = has
 	b.mu.Unlock()
-	return a, nil
+	return has, nil
 }
 
-// inferInfo returns the fields of INFO for a user who may not run it: INFO is in @dangerous. HELLO needs
-// no permission, and neither does the error for a known command without its arguments.
-func (b *Broker) inferInfo(ctx context.Context) (string, error) {
-	for _, newest := range []struct {
-		command string
-		level   int
-	}{{"XQ.LATEST", 7}, {"XQ.JOB", 6}, {"XQ.TRIMMED", 5}, {"XQ.TOPIC", 4}, {"XQ.SET", 2}} {
-		err := b.client.Do(ctx, newest.command).Err()
-		if errcode.Is(err, errcode.WrongArity) {
-			return fmt.Sprintf("millrace_version:\nmillrace_level:%d", newest.level), nil
-		}
-		if !errcode.Is(err, errcode.UnknownCommand) {
-			return "", err
-		}
+// checkLevel returns an error for a Millrace below minLevel, in calls that need no capabilities.
+func (b *Broker) checkLevel(ctx context.Context) error {
+	_, err := b.capabilities(ctx)
+	return err
+}
+
+// minLevel is the lowest feature level that has all the commands that this package relies on.
+const minLevel = feature.ScheduleOnce
+
+// serverInfo is what a server reports about itself.
+type serverInfo struct {
+	millrace     bool // a node, and not its Sentinel port
+	level        int
+	redisVersion string
+}
+
+func (s serverInfo) tooOld() bool { return s.millrace && s.level < minLevel }
+
+// identify returns a permanent error for a Millrace below minLevel.
+func (b *Broker) identify(ctx context.Context) (serverInfo, error) {
+	server, err := b.readInfo(ctx)
+	if err != nil || !server.tooOld() {
+		return server, err
+	}
+	// A starting node reports the level of the log entries that it has replayed so far, and rejects
+	// PING with LOADING. So only a level that is read after a PING is final.
+	if err := b.client.Ping(ctx).Err(); err != nil && !errcode.Is(err, errcode.NoPerm) {
+		return server, err
+	}
+	if server, err = b.readInfo(ctx); err != nil || !server.tooOld() {
+		return server, err
+	}
+	return server, messaging.Permanent(fmt.Errorf(
+		"%w: the server is at feature level %d, but this library needs level %d: upgrade the server to %s or later, and run millrace cluster upgrade",
+		errors.ErrUnsupported, server.level, minLevel, feature.VersionOf(minLevel)))
+}
+
+func (b *Broker) readInfo(ctx context.Context) (serverInfo, error) {
+	text, err := b.client.Info(ctx, "server").Result()
+	if errcode.Is(err, errcode.NoPerm) {
+		return b.inferInfo(ctx)
+	}
+	fields := map[string]string{}
+	for line := range strings.Lines(text) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		fields[name] = value
+	}
+	level, _ := strconv.Atoi(fields["millrace_level"])
+	return serverInfo{
+		millrace:     fields["millrace_version"] != "" && fields["redis_mode"] != "sentinel",
+		level:        max(level, feature.First),
+		redisVersion: fields["redis_version"],
+	}, err
+}
+
+// inferInfo identifies the server for a user who may not run INFO, which is in @dangerous. HELLO needs
+// no permission, and neither does the error for a known command without its arguments. The level stays
+// unknown: below minLevel, the server rejects the commands that it lacks.
+func (b *Broker) inferInfo(ctx context.Context) (serverInfo, error) {
+	err := b.client.Do(ctx, "MILLRACE").Err() // every version has this command
+	if errcode.Is(err, errcode.WrongArity) {
+		return serverInfo{millrace: true, level: minLevel}, nil
+	}
+	if !errcode.Is(err, errcode.UnknownCommand) {
+		return serverInfo{}, err
 	}
 	hello := redis.NewMapStringInterfaceCmd(ctx, "HELLO")
-	err := b.client.Process(ctx, hello)
-	return fmt.Sprintf("redis_version:%v", hello.Val()["version"]), err
+	err = b.client.Process(ctx, hello)
+	return serverInfo{redisVersion: fmt.Sprint(hello.Val()["version"])}, err
 }
 
-func capabilitiesOf(info string) *capabilities {
-	var major, minor, level int
-	millrace := false
-	for line := range strings.Lines(info) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		switch name {
-		case "redis_version":
-			_, _ = fmt.Sscanf(value, "%d.%d", &major, &minor)
-		case "millrace_version":
-			millrace = true
-		case "millrace_level":
-			_, _ = fmt.Sscan(value, &level)
-		}
+func (s serverInfo) capabilities() *capabilities {
+	if s.millrace {
+		return &capabilities{millrace: true, idempotent: true, claims: true, nacks: true, maxCount: true, maxIDMPSize: 1_000_000}
 	}
-	if millrace {
-		return &capabilities{
-			queues: level >= feature.Queues, rules: level >= feature.Rules, shards: level >= feature.Topics, noEvict: level >= feature.RedriveLimits,
-			jobs: level >= feature.JobRecords, keys: level >= feature.KeyedStreams,
-			idempotent: true, claims: true, nacks: true, maxCount: level >= feature.MaxCount, maxIDMPSize: 1_000_000,
-		}
-	}
+	var major, minor int
+	_, _ = fmt.Sscanf(s.redisVersion, "%d.%d", &major, &minor) // an unknown version has no optional commands
 	since := func(wantMajor, wantMinor int) bool {
 		return major > wantMajor || major == wantMajor && minor >= wantMinor
 	}

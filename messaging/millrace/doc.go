@@ -1,4 +1,4 @@
-// Package millrace implements messaging.Broker for Millrace, and for Redis 6.2 and later.
+// Package millrace implements messaging.Broker for Millrace 0.8 and later, and for Redis 6.2 and later.
 //
 // A topic is a stream. Its entries have the fields id, key and data, and one field per header. An entry from another program, without
 // the field data, is read as a JSON object of its fields, so a messaging.Consumer can share a group with programs that do not use this
@@ -7,6 +7,8 @@
 // On Millrace a group is a work queue: the server handles leases, attempts and dead letters, and delivers the messages of one key
 // sequentially across all members. Without the XQ commands this package emulates that with Redis commands, except for the ordering
 // across members.
+//
+// A Millrace that reports a feature level below 8 causes a permanent error.
 //
 // A topic can also be sharded (XQ.TOPIC, or Broker.Shards). The package detects that with XQ.LAYOUT. The topic's KEY then determines the
 // order. If KEY is a field other than key, that field and Message.Key are each other's default. A topic without a KEY keeps no order.

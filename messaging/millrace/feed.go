@@ -84,7 +84,7 @@ func (m *member) warnOfDeletions(ctx context.Context, topic string) {
 // layoutOf returns the layout for entries that were just read. An operator can compact a topic at any
 // time, so with ChangeFeeds it reads the settings again if the entries may be newer than the last check.
 func (m *member) layoutOf(ctx context.Context, topic string, entries int) (layout, error) {
-	if !m.ChangeFeeds || !m.has.keys || m.s.Defaults != nil {
+	if !m.ChangeFeeds || !m.has.millrace || m.s.Defaults != nil {
 		return m.layouts[topic], nil
 	}
 	check := m.feedChecks[topic]

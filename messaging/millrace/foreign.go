@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/streams"
@@ -25,8 +26,8 @@ type Entry struct {
 	// A negative Delay has passed: the entry is added at once, unless it repeats a delayed one.
 	Delay, Every time.Duration
 	Cron, Zone   string
-	// Once makes Millrace 0.8 recognize a repeated call with a Delay for as long as it knows the job.
-	// Millrace 0.9 also does so within the deduplication window after the due time.
+	// Once makes the server recognize a repeated call with a Delay for as long as it knows the job.
+	// From feature level 9, it also does so within the deduplication window after the due time.
 	Once bool
 	// RandomID means that no later call has this ID, so that the window need not keep it for a Delay.
 	RandomID bool
@@ -34,7 +35,7 @@ type Entry struct {
 
 // AddEntry makes a single attempt to add or schedule an entry, and returns its entry ID or the name of
 // its schedule. Pass the call to messaging.Try for retries. If the entry has a field key, that is
-// the default for the KEY of a sharded topic. It needs Millrace 0.6.
+// the default for the KEY of a sharded topic. It needs Millrace.
 func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 	if e.ID == "" {
 		return "", messaging.Permanent(errors.New("the entry has no ID"))
@@ -43,8 +44,8 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if !has.jobs {
-		return "", needsJobs(fmt.Sprintf("adding a job to %q", e.Topic), errTooOld)
+	if !has.millrace {
+		return "", needsJobs(fmt.Sprintf("adding a job to %q", e.Topic), errNotMillrace)
 	}
 	l, err := b.configureTopic(ctx, has, e.Topic)
 	if err != nil {
@@ -91,7 +92,7 @@ func (b *Broker) scheduleDeduplicated(ctx context.Context, e *Entry, fields []an
 		command = append(command, "EXCEPT", job)
 	}
 	err := b.client.Do(ctx, slices.Concat(command, []any{"IN", millis(max(e.Delay, 0)), "*"}, fields)...).Err()
-	if isTooOld(err) {
+	if errcode.Is(err, errcode.Syntax) || errcode.IsBelowLevel(err) { // version 0.8, or a later one at level 8
 		b.dedupAt.Store(time.Now().Add(time.Minute).Unix())
 		return false, nil
 	}
@@ -111,18 +112,14 @@ func runningJob(ctx context.Context, topic string) string {
 	return id
 }
 
-// scheduleEntry runs XQ.SCHEDULE, with ONCE if the entry allows it and the server has it. Without
-// ONCE, a node that was frozen can run an abandoned attempt after its retry has become due.
+// scheduleEntry runs XQ.SCHEDULE, with ONCE if the entry allows it. Without ONCE, a node that was
+// frozen can run an abandoned attempt after its retry has become due.
 func (b *Broker) scheduleEntry(ctx context.Context, e *Entry, args []any) error {
 	command := []any{"XQ.SCHEDULE", e.Topic, e.ID}
-	if e.Once && !e.recurs() && time.Now().Unix() >= b.onceAt.Load() {
-		err := b.client.Do(ctx, slices.Concat(command, []any{"ONCE"}, args)...).Err()
-		if !isTooOld(err) {
-			return err
-		}
-		b.onceAt.Store(time.Now().Add(time.Minute).Unix())
+	if e.Once && !e.recurs() {
+		command = append(command, "ONCE")
 	}
-	return b.client.Do(ctx, slices.Concat(command, args)...).Err()
+	return b.client.Do(ctx, append(command, args...)...).Err()
 }
 
 func (e *Entry) recurs() bool { return e.Cron != "" || e.Every != 0 }

@@ -14,23 +14,15 @@ import (
 	"github.com/millrace-io/millrace/messaging"
 )
 
-var (
-	errNoQueues = errors.New("the server has no work queues")
-	errTooOld   = errors.New("the server is at a lower level, or is Redis or a Sentinel")
-)
+var errNotMillrace = errors.New("the server is Redis or a Sentinel")
 
 func needsJobs(feature string, cause error) error {
-	return messaging.Permanent(fmt.Errorf("%w: %s needs Millrace 0.6 at feature level 6: %w", errors.ErrUnsupported, feature, cause))
+	return messaging.Permanent(fmt.Errorf("%w: %s needs Millrace 0.8 or later: %w", errors.ErrUnsupported, feature, cause))
 }
 
-// isTooOld reports whether the server lacks a command or an option, or its feature level does.
-func isTooOld(err error) bool {
-	return errcode.Is(err, errcode.UnknownCommand, errcode.Syntax) || errcode.IsBelowLevel(err)
-}
-
-// jobFailure is Failure for a command that needs Millrace 0.6.
+// jobFailure is Failure for a command that Redis lacks.
 func (b *Broker) jobFailure(feature string, err error) error {
-	if isTooOld(err) {
+	if errcode.Is(err, errcode.UnknownCommand) {
 		return needsJobs(feature, err)
 	}
 	return b.Failure(err)
@@ -68,6 +60,9 @@ var errReceived = fmt.Errorf("%w, and another group has received the job", errEa
 
 // findJob looks up a job by its entry ID, with the given options, or else by its name.
 func (b *Broker) findJob(ctx context.Context, topic, group, id string, options ...any) (messaging.Job, error) {
+	if err := b.checkLevel(ctx); err != nil {
+		return messaging.Job{}, err
+	}
 	if xqreply.IsFullID(id) {
 		job, err := b.askJob(ctx, []any{"XQ.JOB", topic, group, id}, options)
 		if job.State != messaging.JobUnknown {
@@ -81,21 +76,14 @@ func (b *Broker) findJob(ctx context.Context, topic, group, id string, options .
 	return job, err
 }
 
-// askJob runs XQ.JOB with the options for blocking, if any, and otherwise with ORNEW if the server has it.
+// askJob runs XQ.JOB with the options for blocking, if any, and otherwise with ORNEW.
 func (b *Broker) askJob(ctx context.Context, command, options []any) (messaging.Job, error) {
 	if options != nil {
 		if job, err := jobOf(b.client.Do(ctx, slices.Concat(command, options)...)); !awaitsWorker(err) {
 			return job, err
 		}
 	}
-	if time.Now().Unix() >= b.waits.orNewAt.Load() {
-		job, err := jobOf(b.client.Do(ctx, slices.Concat(command, []any{"ORNEW"})...))
-		if !isTooOld(err) {
-			return job, err
-		}
-		b.waits.orNewAt.Store(time.Now().Add(time.Minute).Unix())
-	}
-	return jobOf(b.client.Do(ctx, command...))
+	return jobOf(b.client.Do(ctx, slices.Concat(command, []any{"ORNEW"})...))
 }
 
 func jobOf(reply *redis.Cmd) (messaging.Job, error) {
@@ -132,6 +120,9 @@ func optionalTime(ms int64) time.Time {
 
 // AbortJob implements messaging.JobBroker.
 func (b *Broker) AbortJob(ctx context.Context, topic, group, id string) (aborted bool, err error) {
+	if err := b.checkLevel(ctx); err != nil {
+		return false, err
+	}
 	if xqreply.IsFullID(id) {
 		aborted, err = b.abortEntry(ctx, topic, id)
 	}
@@ -180,6 +171,9 @@ func (b *Broker) abortEarly(ctx context.Context, topic, id string) (bool, error)
 
 // CountJobs implements messaging.JobBroker. Until the group exists, all entries count as waiting.
 func (b *Broker) CountJobs(ctx context.Context, topic, group string) (messaging.Counts, error) {
+	if err := b.checkLevel(ctx); err != nil {
+		return messaging.Counts{}, err
+	}
 	reply, err := b.client.Do(ctx, "XQ.INFO", topic).Result()
 	if err != nil && !errcode.Is(err, errcode.NoSuchKey) {
 		return messaging.Counts{}, b.jobFailure("Queue.Counts", err)

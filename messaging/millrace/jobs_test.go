@@ -274,7 +274,7 @@ func TestJobsOnRedisNameTheVersion(t *testing.T) {
 	j.worker.Handler = echo
 	_, waited := j.Result(t.Context(), j.add("", ""))
 	for _, err := range []error{waited, j.worker.Run(t.Context())} {
-		if !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "needs Millrace 0.6") {
+		if !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "needs Millrace 0.8") {
 			t.Error(err)
 		}
 	}

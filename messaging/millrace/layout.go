@@ -80,7 +80,7 @@ func (l layout) locate(m *messaging.Message, e *entry) {
 // not run XQ.LAYOUT.
 func (b *Broker) ShardsOf(ctx context.Context, topic string) (int, error) {
 	has, err := b.capabilities(ctx)
-	if err != nil || !has.shards {
+	if err != nil || !has.millrace {
 		return 0, err
 	}
 	l, _, err := b.readLayout(ctx, topic)
@@ -102,7 +102,7 @@ func (b *Broker) readLayout(ctx context.Context, topic string) (l layout, found 
 
 // ensureTopic returns the layout of a topic. It creates a missing topic if that must have shards.
 func (b *Broker) ensureTopic(ctx context.Context, has *capabilities, topic string) (layout, error) {
-	if !has.shards && b.Shards == 0 {
+	if !has.millrace && b.Shards == 0 {
 		return layout{}, nil
 	}
 	l, found, err := b.readLayout(ctx, topic)

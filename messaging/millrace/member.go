@@ -148,7 +148,7 @@ func (m *member) Ack(ctx context.Context, ds ...*messaging.Delivery) error {
 func (m *member) Renew(ctx context.Context, ds ...*messaging.Delivery) (lost []*messaging.Delivery, err error) {
 	kept := map[receipt]bool{}
 	err = byTopic(ds, func(topic string, ids []string) error {
-		if m.has.queues {
+		if m.has.millrace {
 			states, err := m.client.Do(ctx, m.touch(topic, ids...)...).Int64Slice()
 			for i, state := range states {
 				kept[receipt{topic, ids[i]}] = state == 1
@@ -187,7 +187,7 @@ func (m *member) touch(topic string, ids ...string) []any {
 // stillHeld returns the messages that the member still holds, for commands that do not check the
 // owner. It acknowledges the cancelled ones.
 func (m *member) stillHeld(ctx context.Context, ds ...*messaging.Delivery) ([]*messaging.Delivery, error) {
-	if !m.has.queues {
+	if !m.has.millrace {
 		return ds, nil
 	}
 	lost, err := m.Renew(ctx, ds...)

@@ -19,7 +19,7 @@ func (m *member) postponable(d *messaging.Delivery, e *entry) bool {
 	limited := r.Expire != 0 || r.Rate != messaging.Rate{} || r.KeyRate != messaging.Rate{}
 	nearLimit := d.Attempt >= maxDeliveries-1 // which stands for unlimited attempts
 	switch {
-	case !m.has.queues, limited, nearLimit, m.serial[d.Topic]:
+	case !m.has.millrace, limited, nearLimit, m.serial[d.Topic]:
 		return false
 	case d.Key == "":
 		return true
@@ -52,7 +52,7 @@ func (m *member) Postpone(ctx context.Context, ps ...messaging.Postponement) (ke
 	return append(kept, rejected...), err
 }
 
-// checkPostponing sets m.postponing if the server records errors, and the user may read them. Otherwise
+// checkPostponing sets m.postponing if the user may record errors, and read them. Otherwise
 // each last attempt would seem to follow a crash, and pause the process.
 func (m *member) checkPostponing(ctx context.Context, topic string) error {
 	if time.Since(m.postponingChecked) < time.Minute {

@@ -13,12 +13,10 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millracetest"
-	"github.com/millrace-io/millrace/server/nodetest"
 )
 
 var errBoom = errors.New("boom")
@@ -168,7 +166,6 @@ func TestWhereARetryWaits(t *testing.T) {
 		headers   map[string]string
 		err       error
 		inProcess bool
-		level     uint32
 	}{
 		"key":                  {want: server, key: "k"},
 		"batch":                {want: server, key: "k", rules: messaging.Rules{Batch: 4}},
@@ -186,7 +183,6 @@ func TestWhereARetryWaits(t *testing.T) {
 		"Expire":               {want: process, rules: messaging.Rules{Expire: time.Hour}},
 		"Rate":                 {want: process, rules: messaging.Rules{Rate: rate}},
 		"KeyRate":              {want: process, rules: messaging.Rules{KeyRate: rate}},
-		"old server":           {want: process, level: feature.JobRecords - 1},
 		"no XQ.NACK":           {want: process, acl: "~* +@all -xq.nack"},
 		"no XQ.JOB":            {want: process, acl: "~* +@all -xq.job"},
 	} {
@@ -195,9 +191,6 @@ func TestWhereARetryWaits(t *testing.T) {
 			url := url
 			if row.acl != "" {
 				url = millracetest.Run(t).URL()
-			}
-			if row.level != 0 {
-				url = "redis://" + nodetest.UpgradedFrom(t, row.level).Addr
 			}
 			j := newJobs(t, mustOpen(t, url), name)
 			j.worker.History = 0

@@ -7,7 +7,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
 )
@@ -20,7 +19,7 @@ func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 		return 0, err
 	}
 	dead := (&member{}).deadLetterTopic(topic)
-	if !has.queues {
+	if !has.millrace {
 		return messaging.RedriveFrom(ctx, b, dead, topic, group)
 	}
 	newest, err := b.client.XRevRangeN(ctx, dead, "+", "-", 1).Result()
@@ -39,26 +38,25 @@ func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 }
 
 // Republish implements messaging.Republisher. It fails with FULL if MAXLEN or MAXBYTES would delete
-// an unfinished message. The server checks that from feature level 5; otherwise Republish is like Publish.
+// an unfinished message. On Redis, Republish is like Publish.
 // It rejects a topic with UNIQUEBY or COMPACTBY.
 func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 	has, err := b.capabilities(ctx)
 	if err != nil {
 		return err
 	}
-	if !has.noEvict {
+	if !has.millrace {
 		return b.Publish(ctx, m)
 	}
 	l, err := b.configureTopic(ctx, has, m.Topic)
 	if err != nil {
 		return err
 	}
-	if err := b.checkUnkeyed(ctx, has, m.Topic); err != nil {
+	if err := b.checkUnkeyed(ctx, m.Topic); err != nil {
 		return err
 	}
 	err = b.client.Do(ctx, addMessage(&m, l.fields(&m), "NOMKSTREAM", "NOEVICT")...).Err()
-	missing, belowLevel := errors.Is(err, redis.Nil), errcode.IsBelowLevel(err)
-	if missing || belowLevel {
+	if errors.Is(err, redis.Nil) { // the topic is missing
 		return b.Publish(ctx, m)
 	}
 	return b.Failure(err)
@@ -66,8 +64,8 @@ func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 
 // checkUnkeyed returns an error if a topic has UNIQUEBY or COMPACTBY. A copy for one group would then
 // absorb the jobs of the others, or replace a later message. A user who may not ask gets no error.
-func (b *Broker) checkUnkeyed(ctx context.Context, has *capabilities, topic string) error {
-	settings, err := b.streamSettings(ctx, has, topic)
+func (b *Broker) checkUnkeyed(ctx context.Context, topic string) error {
+	settings, err := b.streamSettings(ctx, topic)
 	for _, option := range []string{"UNIQUEBY", "COMPACTBY"} {
 		if hasAny(settings, option) {
 			return fmt.Errorf("%w: topic %q has %s, so only the server can redrive to it: use Redrive and the default dead-letter topic",

@@ -17,8 +17,8 @@ func (*listener) AppliesRules() {}
 
 // checkRules returns the filter of a subscription, or an error if not all of its rules can be applied.
 func checkRules(s *messaging.Subscription, has *capabilities) (*filter.Filter, error) {
-	if s.Rules.NeedServer() && (s.Group == "" || !has.rules) {
-		return nil, fmt.Errorf("%w: all Rules except Filter need a Group, and Millrace 0.4.0 on every node", errors.ErrUnsupported)
+	if s.Rules.NeedServer() && (s.Group == "" || !has.millrace) {
+		return nil, fmt.Errorf("%w: all Rules except Filter need a Group, and Millrace", errors.ErrUnsupported)
 	}
 	return filter.ByField(s.Rules.Filter)
 }
@@ -44,7 +44,7 @@ func (m *member) appendRules(args []any, l layout) []any {
 		}
 	}
 	for _, t := range m.filter.Terms() {
-		option(m.has.rules, "FILTER", t.Field, t.Pattern)
+		args = append(args, "FILTER", t.Field, t.Pattern)
 	}
 	option(m.orderBy(l) != "", "ORDERBY", m.orderBy(l))
 	option(r.Batch != 0, "BATCH", r.Batch)

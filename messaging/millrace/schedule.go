@@ -12,7 +12,7 @@ import (
 
 var errNoSchedules = messaging.Permanent(fmt.Errorf("%w: scheduled messages need Millrace", errors.ErrUnsupported))
 
-// Schedule implements messaging.Scheduler. Cron and Every need Millrace 0.5.0 on every node.
+// Schedule implements messaging.Scheduler.
 func (b *Broker) Schedule(ctx context.Context, name string, when messaging.Timing, m messaging.Message) error {
 	has, err := b.scheduling(ctx)
 	if err != nil {
@@ -51,7 +51,7 @@ func (b *Broker) CancelSchedule(ctx context.Context, topic, name string) error {
 // scheduling returns the server's capabilities, or an error if it cannot schedule entries.
 func (b *Broker) scheduling(ctx context.Context) (*capabilities, error) {
 	has, err := b.capabilities(ctx)
-	if err == nil && !has.queues {
+	if err == nil && !has.millrace {
 		err = errNoSchedules
 	}
 	return has, err

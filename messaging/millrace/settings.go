@@ -19,9 +19,9 @@ const (
 // configureGroup replaces the settings of the member's group in a topic, except those that a Consumer cannot express.
 func (m *member) configureGroup(ctx context.Context, topic string, l layout, created bool) error {
 	history := m.historySettings()
-	if !m.has.queues {
+	if !m.has.millrace {
 		if history != nil {
-			return needsJobs("History", errNoQueues)
+			return needsJobs("History", errNotMillrace)
 		}
 		return nil
 	}
@@ -46,7 +46,7 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout, cre
 	}
 
 	// Another member may have just created the group. XQ.SET could remove its CONSUMERIDLE.
-	if !created && known && len(former) == 0 && m.has.rules && send("XQ.ALTER") == nil {
+	if !created && known && len(former) == 0 && send("XQ.ALTER") == nil {
 		return nil
 	}
 	kept := operatorSettings(former, l, slices.Contains(args, any("PERSHARD")))
@@ -55,9 +55,6 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout, cre
 		if err = send("XQ.SET"); err == nil {
 			m.s.Logger.Warn("removed settings of the group that conflict with the consumer's", "topic", topic, "settings", kept, "err", conflict)
 		}
-	}
-	if history != nil {
-		return m.jobFailure("History", err)
 	}
 	return m.Failure(err)
 }

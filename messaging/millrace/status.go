@@ -15,15 +15,14 @@ import (
 
 // This file has the member's side of job status.
 
-// checkRecording sets m.recording if the server is at the feature level for job records already. An
-// unrequested write must not raise the level, which would prevent a downgrade.
+// checkRecording sets m.recording if the group is a work queue, and the user may run XQ.NACK.
 func (m *member) checkRecording(ctx context.Context, topic string) error {
-	if m.recording || !m.has.queues {
+	if m.recording || !m.has.millrace {
 		return nil
 	}
-	// No job has this ID, so the command changes nothing. It needs no further permission, and never raises the level.
+	// No job has this ID, so the command changes nothing.
 	err := m.client.Do(ctx, "XQ.NACK", topic, m.s.Group, m.name, "FATAL", "IDS", 1, "0-0", "DEADID", "0-0").Err()
-	if err != nil && !isTooOld(err) && !awaitsWorker(err) && !errcode.Is(err, errcode.NoPerm) {
+	if err != nil && !awaitsWorker(err) && !errcode.Is(err, errcode.NoPerm) {
 		return m.Failure(err)
 	}
 	m.recording = err == nil
@@ -101,7 +100,7 @@ func (m *member) ackResults(ctx context.Context, ds []*messaging.Delivery) (rest
 }
 
 // ackAsDropped acknowledges messages without their results. It returns those for which that fails, as
-// it does below feature level 7.
+// it does on Redis.
 func (m *member) ackAsDropped(ctx context.Context, ds []*messaging.Delivery) (rest []*messaging.Delivery) {
 	p := m.client.Pipeline()
 	for _, d := range ds {
@@ -128,7 +127,7 @@ func (m *member) warnOfResult(d *messaging.Delivery, err error) {
 // markCancelled finds the aborted jobs among lost messages: the member still owns them, and their
 // entries are deleted. After an error they count as lost, and time out.
 func (m *member) markCancelled(ctx context.Context, lost []*messaging.Delivery) {
-	if !m.has.queues || len(lost) == 0 {
+	if !m.has.millrace || len(lost) == 0 {
 		return
 	}
 	p := m.client.Pipeline()
@@ -162,7 +161,7 @@ func (m *member) markSuspects(ctx context.Context, ds []*messaging.Delivery) {
 			last = append(last, d)
 		}
 	}
-	if last == nil || !m.has.queues || time.Since(m.jobDenied) < 5*time.Minute {
+	if last == nil || !m.has.millrace || time.Since(m.jobDenied) < 5*time.Minute {
 		return
 	}
 	p := m.client.Pipeline()
@@ -170,7 +169,7 @@ func (m *member) markSuspects(ctx context.Context, ds []*messaging.Delivery) {
 		p.Do(ctx, "XQ.JOB", d.Topic, m.s.Group, d.JobID)
 	}
 	replies, err := p.Exec(ctx)
-	if errcode.Is(err, errcode.NoPerm) || isTooOld(err) {
+	if errcode.Is(err, errcode.NoPerm) {
 		m.jobDenied = time.Now()
 	}
 	for i, reply := range replies {

@@ -30,11 +30,11 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	if err != nil {
 		return nil, messaging.Permanent(err)
 	}
-	if s.Defaults != nil && !has.jobs {
-		return nil, needsJobs(fmt.Sprintf("this worker of %q", s.Topics), errTooOld)
+	if s.Defaults != nil && !has.millrace {
+		return nil, needsJobs(fmt.Sprintf("this worker of %q", s.Topics), errNotMillrace)
 	}
 	reader := newReader(b.client)
-	if s.Group == "" || !has.rules {
+	if s.Group == "" || !has.millrace {
 		reader.filter = wanted
 	}
 	if s.Group == "" {
@@ -80,7 +80,7 @@ type member struct {
 
 	released          atomic.Bool // messages were released since the last sweep
 	jobDenied         time.Time   // when Receive last found that it cannot use XQ.JOB
-	recording         bool        // the server keeps the errors and outcomes of jobs
+	recording         bool        // the member can report the errors and outcomes of jobs
 	recordingChecked  time.Time
 	postponing        bool // retries may wait in the server
 	postponingChecked time.Time
@@ -196,7 +196,7 @@ func (b *Broker) listen(ctx context.Context, has *capabilities, s messaging.Subs
 // layoutOf reads the layout of a topic at its first message, because the topic need not exist before.
 func (l *listener) layoutOf(ctx context.Context, topic string, _ int) (layout, error) {
 	known, cached := l.layouts[topic]
-	if cached || !l.has.shards {
+	if cached || !l.has.millrace {
 		return known, nil
 	}
 	known, _, err := l.readLayout(ctx, topic)

@@ -31,11 +31,11 @@ type TopicSettings struct {
 	// Acknowledged messages count until retention has deleted them.
 	Refuse, RefuseBytes int64
 	// UniqueBy names a field: "key" for Message.Key, or a header. Publishing adds nothing while a message
-	// with the same value waits for its first delivery. It needs Millrace 0.7.
+	// with the same value waits for its first delivery.
 	UniqueBy string
 	// CompactBy names a field too. The topic then keeps only the latest message for each value, those that
 	// are younger than CompactAfter (by default 10 minutes), and those that a group still needs. A message
-	// with a true value in the header that Tombstone names deletes its key. They need Millrace 0.7, and exclude UniqueBy.
+	// with a true value in the header that Tombstone names deletes its key. They exclude UniqueBy.
 	CompactBy, Tombstone string
 	CompactAfter         time.Duration
 	// Unset turns off settings, by their names in XQ.SET, such as "MAXAGE".
@@ -70,18 +70,15 @@ func (b *Broker) configure(ctx context.Context, topic string, s *TopicSettings) 
 	if err != nil {
 		return err
 	}
-	if !has.rules {
-		return b.configureWithoutAlter(has, topic, s)
-	}
-	if s.keyWords() != nil && !has.keys {
-		return messaging.Permanent(errNoKeys)
+	if !has.millrace {
+		return b.configureRedis(topic, s)
 	}
 	l, err := b.ensureTopic(ctx, has, topic)
 	if err != nil {
 		return err
 	}
 	if s.limitWords() != nil || s.CompactBy != "" {
-		former, err := b.streamSettings(ctx, has, topic)
+		former, err := b.streamSettings(ctx, topic)
 		if err != nil {
 			return err
 		}
@@ -110,13 +107,13 @@ func (s *TopicSettings) checkKeysSurvive(former []string) error {
 	return nil
 }
 
-// configureWithoutAlter records MaxLen for the XADDs to Redis.
-func (b *Broker) configureWithoutAlter(has *capabilities, topic string, s *TopicSettings) error {
+// configureRedis records MaxLen for the XADDs to Redis.
+func (b *Broker) configureRedis(topic string, s *TopicSettings) error {
 	others := *s
 	others.MaxLen = 0
 	others.Unset = slices.DeleteFunc(slices.Clone(s.Unset), func(name string) bool { return strings.EqualFold(name, "MAXLEN") })
-	if has.queues || others.words(layout{}) != nil {
-		return messaging.Permanent(fmt.Errorf("%w: topic settings need Millrace 0.4, or Redis for MaxLen alone", errors.ErrUnsupported))
+	if others.words(layout{}) != nil {
+		return messaging.Permanent(fmt.Errorf("%w: topic settings other than MaxLen need Millrace", errors.ErrUnsupported))
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -180,14 +177,9 @@ func number(option string, value int64) []any {
 	return []any{option, value}
 }
 
-var errNoKeys = fmt.Errorf("%w: UniqueBy and CompactBy need Millrace 0.7, at feature level 7", errors.ErrUnsupported)
-
-// streamSettings returns the settings of a topic that may be keyed. They are empty if the topic is
+// streamSettings returns the settings of a topic. They are empty if the topic is
 // missing, or the user may not ask.
-func (b *Broker) streamSettings(ctx context.Context, has *capabilities, topic string) ([]string, error) {
-	if !has.keys {
-		return nil, nil
-	}
+func (b *Broker) streamSettings(ctx context.Context, topic string) ([]string, error) {
 	reply, err := b.client.Do(ctx, "XQ.INFO", topic).Result()
 	if err != nil && !errcode.Is(err, errcode.NoSuchKey, errcode.NoPerm) {
 		return nil, b.Failure(err)

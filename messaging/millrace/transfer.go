@@ -18,7 +18,7 @@ const (
 
 // maxBlock returns how long a read waits for entries. A read that takes a third longer is in transit.
 func (m *member) maxBlock() time.Duration {
-	if !m.has.queues || m.Settings().Lease <= 0 {
+	if !m.has.millrace || m.Settings().Lease <= 0 {
 		return time.Second
 	}
 	return min(max(m.Settings().Lease/4, 250*time.Millisecond), time.Second)
@@ -26,7 +26,7 @@ func (m *member) maxBlock() time.Duration {
 
 // renewInTransit renews the leases of entries whose reply is still arriving, until stop is called.
 func (m *member) renewInTransit(ctx context.Context) (stop func()) {
-	if !m.has.queues {
+	if !m.has.millrace {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -19,7 +18,6 @@ type waitSlots struct {
 	blocking, polling chan struct{}
 	block             time.Duration
 	scheduled         pace
-	orNewAt           atomic.Int64 // the Unix time until which the server is assumed to lack ORNEW
 }
 
 func newWaitSlots(c redis.UniversalClient) *waitSlots {

@@ -25,7 +25,6 @@ const (
 	ExactEntriesRead = 2 // A group's entries-read is derived from the stream where possible, and cannot be set above the entries added.
 	IDMPByClock      = 2 // IDMP records expire by the clock instead of by entry IDs.
 	TrimDropsOldRefs = 2 // A trim with DELREF also drops the references to entries that were deleted earlier.
-	MaxCount         = 2 // Clients can rely on MAXCOUNT in reads.
 	Users            = 2 // Changes to users are replicated.
 	NamedCuts        = 2 // The log can mark a consistent cut across partitions.
 
