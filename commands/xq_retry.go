@@ -57,7 +57,8 @@ func retryJob(c *Call, q *queueGroup, id streams.ID) bool {
 	if !pending {
 		return false
 	}
-	switch state := q.Job(q.s.Stream, id, c.Now, c.LeaderSince).State; {
+	jobs := groups.JobLister{Group: q.Group, Stream: q.s.Stream, Now: c.Now, Began: c.LeaderSince}
+	switch state := jobs.Job(id).State; {
 	case state == groups.JobParked && isSuperseded(c, q.s, id):
 		return false
 	case state == groups.JobParked:

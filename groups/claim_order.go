@@ -1,13 +1,12 @@
 package groups
 
 import (
-	"math"
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/streams"
 )
 
-// skipMarks let AscendClaims skip pending entries that have been deleted from the stream but remain in the PEL. There is one mark for
+// skipMarks let AscendClaimsAt skip pending entries that have been deleted from the stream but remain in the PEL. There is one mark for
 // the released entries and one for the delivered entries: the key below which all entries are deleted. Iteration starts at the mark,
 // so that a polling consumer does not scan a million deleted entries on every request.
 //
@@ -49,18 +48,13 @@ func (g *Group) ForgetGone() {
 	g.skip.delivered.Store(nil)
 }
 
-// AscendClaims calls fn in claim order for each pending entry that still exists in the stream, until fn returns false. Released
-// entries (the NACK zone) come first, in order of release. The other entries follow by delivery time, with ties in order of Put.
+// AscendClaimsAt calls fn in claim order for each pending entry that still exists in the stream, until fn returns false. Released
+// entries (the NACK zone) come first, in order of release, and then the delayed entries that are due at now. The other entries follow by
+// delivery time, with ties in order of Put.
 //
 // The callback has reports whether an entry exists in the stream. A false result must stay valid until ForgetGone is called, because
-// deleted entries at the head of the released or the delivered entries are checked only once and skipped by later calls. AscendClaims
+// deleted entries at the head of the released or the delivered entries are checked only once and skipped by later calls. AscendClaimsAt
 // may be called concurrently as long as the group is not modified.
-func (g *Group) AscendClaims(has func(streams.ID) bool, fn func(Pending) bool) {
-	g.AscendClaimsAt(math.MinInt64, has, fn)
-}
-
-// AscendClaimsAt is like AscendClaims, but includes the delayed entries that are due at now. They come after the released entries and
-// before the delivered entries.
 func (g *Group) AscendClaimsAt(now int64, has func(streams.ID) bool, fn func(Pending) bool) {
 	if g.ascendPart(key{}, has, fn) && g.ascendHeld(now, has, fn) {
 		g.ascendPart(key{1}, has, fn)
@@ -82,7 +76,7 @@ func (g *Group) ascendHeld(now int64, has func(streams.ID) bool, fn func(Pending
 	return more
 }
 
-// ascendPart implements AscendClaims for either the released entries, if from[0] is 0, or the delivered entries. It returns false if
+// ascendPart implements AscendClaimsAt for either the released entries, if from[0] is 0, or the delivered entries. It returns false if
 // fn stopped the iteration.
 func (g *Group) ascendPart(from key, has func(streams.ID) bool, fn func(Pending) bool) bool {
 	mark := g.skip.of(&from)

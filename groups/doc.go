@@ -31,7 +31,7 @@
 //
 // # Records of jobs
 //
-// Group.Job derives the state of an unfinished job from the PEL and the group's position. Records add what those cannot tell: the
+// JobLister.Job derives the state of an unfinished job from the PEL and the group's position. Records add what those cannot tell: the
 // last error and the progress of pending jobs and, with Policy.History, finished jobs and the names of their schedules (records.go).
 // Ack leaves no record; Finish, FinishDead and Abort do. Any record can be dropped without changing a delivery.
 // JobLister lists one state without visiting the others, through indexes that snapshots do not store (job_list.go).
@@ -114,6 +114,4 @@
 //
 // The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams, feature, filter and trees; keyspace
 // and commands may import it.
-//
-// The exported names of version 0.6.0 keep working. Names added since then may change at any time.
 package groups

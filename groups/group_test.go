@@ -222,7 +222,7 @@ func TestWalksStop(t *testing.T) {
 	g.Ascend(streams.MinID, stop)
 	g.AscendOwner(1, streams.MinID, stop)
 	g.AscendTime(stop)
-	g.AscendClaims(func(streams.ID) bool { return true }, stop)
+	g.AscendClaimsAt(0, func(streams.ID) bool { return true }, stop)
 	g.EachConsumer(func(groups.ConsumerID) bool { calls++; return false })
 	if calls != 13 {
 		t.Errorf("%d calls", calls)
@@ -289,7 +289,7 @@ func TestGoneEntriesAreVisitedOnce(t *testing.T) {
 	visits := 0
 	walk := func() int {
 		visits = 0
-		g.AscendClaims(func(id streams.ID) bool { visits++; return id == at(gone) }, func(groups.Pending) bool { return false })
+		g.AscendClaimsAt(0, func(id streams.ID) bool { visits++; return id == at(gone) }, func(groups.Pending) bool { return false })
 		return visits
 	}
 	if n := walk(); n != gone+1 {

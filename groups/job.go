@@ -51,13 +51,7 @@ type Job struct {
 	RedrivenAs streams.ID
 }
 
-// Job returns the state of an entry of s in a work queue. began is as in NextDue. Job reads the entry only if it awaits a delivery or is
-// parked, and its fields only for a filter.
-func (g *Group) Job(s *streams.Stream, id streams.ID, now, began int64) Job {
-	return JobLister{Group: g, Stream: s, Now: now, Began: began}.Job(id)
-}
-
-// Job is like Group.Job.
+// Job returns the state of an entry. It reads the entry only if that awaits a delivery or is parked, and its fields only for a filter.
 func (l JobLister) Job(id streams.ID) Job {
 	g, s, now, began := l.Group, l.Stream, l.Now, l.Began
 	p, pending := g.Get(id)

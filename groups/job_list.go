@@ -19,7 +19,7 @@ func (p JobPosition) id() streams.ID { return streams.ID{Ms: p[2], Seq: p[3]} }
 
 func (p JobPosition) complement() JobPosition { return JobPosition{^p[0], ^p[1], ^p[2], ^p[3]} }
 
-// JobLister visits the jobs of a work queue that are in one state. The fields are the arguments of Group.Job.
+// JobLister finds the jobs of a work queue, by ID or by state. Began is as in NextDue.
 type JobLister struct {
 	Group      *Group
 	Stream     *streams.Stream
@@ -166,7 +166,7 @@ func (l JobLister) CountCost() int {
 	return cost
 }
 
-// Count returns how many jobs Group.Job finds in each state. With a filter, the number of waiting jobs is an upper bound.
+// Count returns how many jobs Job finds in each state. With a filter, the number of waiting jobs is an upper bound.
 func (l JobLister) Count() (n JobCounts) {
 	g := l.Group
 	n[JobWaiting] = int64(l.undelivered())

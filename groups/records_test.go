@@ -45,7 +45,7 @@ func (h naiveHistory) compare(t *rapid.T, g *groups.Group, now int64) {
 		t.Fatalf("%+v, want %d jobs of %d bytes; %v", got, len(h), h.bytes(), g.Check())
 	}
 	for _, want := range h {
-		got := g.Job(streams.New(), want.id, now, 0)
+		got := groups.JobLister{Group: g, Stream: streams.New(), Now: now}.Job(want.id)
 		sameResult := got.Result == nil && want.result == nil || got.Result != nil && want.result != nil && *got.Result == string(want.result)
 		if got.State != groups.JobDone || got.Finished != want.at || !sameResult {
 			t.Fatalf("%+v, want %+v", got, want)

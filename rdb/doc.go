@@ -77,6 +77,4 @@
 //
 // Packages commands, export and redisimport import this package. It imports only package streams. It opens no files: FileReader reads
 // from the reader passed to it.
-//
-// The exported names of version 0.6.0 keep working. Names added since then may change at any time.
 package rdb

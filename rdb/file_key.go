@@ -186,18 +186,3 @@ func (k *FileKey) appendPlain(b []byte) []byte {
 	})
 	return Seal(b)
 }
-
-// OfRedis converts the output of DUMP or FUNCTION DUMP from Valkey 9, Redis 8.10 or later to a payload that Parse or ParseLibraries
-// accepts. It returns older and corrupt payloads unchanged.
-func OfRedis(payload []byte) []byte {
-	version := versionOf(payload)
-	if version <= maxVersion || !checksumValid(payload) {
-		return payload
-	}
-	value := payload[:len(payload)-footer]
-	if len(value) == 0 {
-		return Seal(nil) // no libraries
-	}
-	k := FileKey{kind: value[0], value: value[1:], version: version, valkey: version >= versionOfValkey}
-	return k.AppendPayload(nil)
-}

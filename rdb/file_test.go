@@ -88,12 +88,12 @@ func TestFilesOfAllVersions(t *testing.T) {
 
 func TestDumpOfValkey(t *testing.T) {
 	dump := sealed([]byte("\x16\x01\x01b\x012\x0a\x00\x00\x00\x00\x00\x00\x00"), 80)
-	if v, err := rdb.Parse(rdb.OfRedis(dump)); err != nil || v.Collection.Deadlines[0] != 10 {
-		t.Errorf("%+v, %v", v, err)
+	k, err := rdb.KeyOfPayload(dump)
+	if err != nil {
+		t.Fatal(err)
 	}
-	redis := rdb.AppendString(nil, []byte("v"))
-	if got := rdb.OfRedis(redis); string(got) != string(redis) {
-		t.Errorf("a dump of Redis became %q", got)
+	if v, err := rdb.Parse(k.AppendPayload(nil)); err != nil || v.Collection.Deadlines[0] != 10 {
+		t.Errorf("%+v, %v", v, err)
 	}
 }
 

@@ -16,25 +16,6 @@ func (k *FileKey) decoder() *decoder {
 	return d
 }
 
-// Value reads the whole value into memory. Unlike Parse it has no decompression limit, and it corrects a stream as Stream does. The
-// Value may alias the key.
-func (k *FileKey) Value() (v Value, err error) {
-	d := k.decoder()
-	switch k.Type() {
-	case StreamType:
-		v.Stream, err = k.Stream()
-		return v, err
-	case String:
-		v.Text = d.string()
-	default:
-		v.Collection = d.collection(k.encoding())
-	}
-	if err := d.finish(); err != nil {
-		return Value{}, err
-	}
-	return v, nil
-}
-
 // stringPiece is the size of the pieces in which EachElement yields a string.
 const stringPiece = 1 << 20
 

@@ -223,12 +223,16 @@ func TestBothFormsOfASizeInAListpack(t *testing.T) {
 }
 
 func TestDumpsOfRedis810AreConverted(t *testing.T) {
-	v, err := rdb.Parse(rdb.OfRedis(sealed([]byte("\x1f\x01\x01\x01f\x01v"), 15)))
+	k, err := rdb.KeyOfPayload(sealed([]byte("\x1f\x01\x01\x01f\x01v"), 15))
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := rdb.Parse(k.AppendPayload(nil))
 	if err != nil || show(v) != "type 4 [\"f\" \"v\"] [] []\n" {
 		t.Errorf("a hash: %+v, %v", v, err)
 	}
 	for value, want := range map[string]string{"": "", "\xf5\x01a\xf5\x01b": "ab"} {
-		if got, err := rdb.ParseLibraries(rdb.OfRedis(sealed([]byte(value), 15))); err != nil || strings.Join(got, "") != want {
+		if got, err := rdb.ParseLibrariesVersion15(sealed([]byte(value), 15)); err != nil || strings.Join(got, "") != want {
 			t.Errorf("libraries: %q, %v", got, err)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/backup/schedule"
 	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/server/config"
@@ -38,7 +39,7 @@ func TestManualBackupPausesUnlessFast(t *testing.T) {
 	c.Must(t, "SET k v")
 	for _, command := range []string{"MILLRACE BACKUP", "MILLRACE BACKUP FAST"} {
 		part := c.Must(t, fmt.Sprint("MILLRACE BACKUP ", c.Must(t, command)))
-		content, err := ExamineBackup(strings.NewReader(fmt.Sprint(part)))
+		content, err := offline.ExamineBackup(strings.NewReader(fmt.Sprint(part)))
 		if err != nil || content.Keys != 1 {
 			t.Errorf("%s: %+v, %v", command, content, err)
 		}
@@ -52,7 +53,7 @@ func TestManualBackupPausesUnlessFast(t *testing.T) {
 const backupDir = "/backups"
 
 // onlyBackup returns the content of the only backup on disk, or nil if no backup is complete.
-func onlyBackup(t *testing.T, disk vfs.FS) *BackupContent {
+func onlyBackup(t *testing.T, disk vfs.FS) *offline.BackupContent {
 	t.Helper()
 	names, err := disk.ReadDir(backupDir)
 	if err != nil || len(names) > 1 {
@@ -65,7 +66,7 @@ func onlyBackup(t *testing.T, disk vfs.FS) *BackupContent {
 	must.OK(t, err)
 	defer file.Close()
 	size, _ := file.Size()
-	content, err := ExamineBackup(io.NewSectionReader(file, 0, size))
+	content, err := offline.ExamineBackup(io.NewSectionReader(file, 0, size))
 	must.OK(t, err)
 	return content
 }

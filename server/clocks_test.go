@@ -325,7 +325,7 @@ func TestRecoveryPointsStayOrderedAfterAClockStep(t *testing.T) {
 			for i, at := range points {
 				past, err := offline.RestoreToPoint(t.Context(), from, offline.Target{At: at}, offline.PastOptions{Table: n.outside.Table, Scratch: t.TempDir()})
 				must.OK(t, err)
-				content, err := ExamineBackup(past)
+				content, err := offline.ExamineBackup(past)
 				must.OK(t, err)
 				must.OK(t, past.Close())
 				if int(content.Keys) != i+1 || past.Time.After(at) {

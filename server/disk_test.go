@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
@@ -275,7 +276,7 @@ func failLog(t *testing.T, rng *rand.Rand, kind vfs.OpKind) {
 	}
 }
 
-// A changed byte in synced data stops the start, with an error that names file and offset. Check
+// A changed byte in synced data stops the start, with an error that names file and offset. Examine
 // reports it, too, and the log before it can still be read.
 func TestDamageStopsTheStart(t *testing.T) {
 	t.Parallel()
@@ -305,10 +306,10 @@ func TestDamageStopsTheStart(t *testing.T) {
 	if err != nil && strings.Contains(err.Error(), "\n") || EndingOf(err) != Damaged {
 		t.Errorf("start: %v: more than one line, or the ending %d", err, EndingOf(err))
 	}
+	_, err = offline.Examine(dataDir)
+	wantMentions(t, "check", err, append(advice, place...)...)
 	var out bytes.Buffer
-	wantMentions(t, "check", Check(dataDir, &out), append(advice, place...)...)
-	out.Reset()
-	wantMentions(t, "dump", DumpLog(dataDir, DumpOptions{Group: -1, To: 1 << 60}, &out), place...)
+	wantMentions(t, "dump", offline.DumpLog(dataDir, offline.DumpOptions{Group: -1, To: 1 << 60}, &out), place...)
 	if !strings.Contains(out.String(), " db 0 XADD s * number 3 f xxx") {
 		t.Errorf("dump shows no commands before the damage: %.500s", out.String())
 	}

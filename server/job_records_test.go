@@ -46,7 +46,7 @@ func TestJobRecordsSurviveCopiesAndBackups(t *testing.T) {
 	c.DoWords(t, "RESTORE", "a", "0", fmt.Sprint(c.Must(t, "DUMP a")), "REPLACE")
 	c.Expect(t, check)
 	dir := filepath.Join(t.TempDir(), "restored")
-	_, err := Restore(bytes.NewReader(backupOf(t, p)), dir, RestoreOptions{Partitions: 3})
+	_, err := offline.Restore(bytes.NewReader(backupOf(t, p)), dir, offline.RestoreOptions{Partitions: 3})
 	must.OK(t, err)
 	dial(t, start(t, vfs.OS(), servertest.InPartitions(3), func(c *config.Config) { c.Dir = dir })).Expect(t, check)
 }

@@ -78,10 +78,7 @@ type Node struct {
 	awaitRole func(context.Context) error // blocks until the partitions act as primary or standby; see runStandby
 }
 
-// Open opens the data directory and all components of the node. Run starts them.
-func Open(c *config.Config, logger *slog.Logger) (*Node, error) { return OpenFS(vfs.OS(), c, logger) }
-
-// OpenFS is like Open, but uses the given file system.
+// OpenFS opens the data directory on a file system, and all components of the node. Run starts them.
 func OpenFS(fs vfs.FS, c *config.Config, logger *slog.Logger) (*Node, error) {
 	return open(context.Background(), Outside{FS: fs}, c, logger)
 }
@@ -94,7 +91,7 @@ func (n *Node) Snapshot() error {
 	return n.partitions.Snapshotter.Snapshot(ctx)
 }
 
-// Close closes what Open opened. Run must have returned. If a disk is stalled, Close returns an error,
+// Close closes what OpenFS opened. Run must have returned. If a disk is stalled, Close returns an error,
 // and the data directory stays locked until the disk responds.
 func (n *Node) Close() error {
 	defer n.logQueue.Flush()

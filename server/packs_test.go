@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
@@ -472,7 +473,12 @@ func TestBackupHasTheOldEntries(t *testing.T) {
 	if content, err := offline.ExamineBackup(bytes.NewReader(file)); err != nil || content.Entries != 3999 {
 		t.Errorf("%+v, %v", content, err)
 	}
-	if keys, _, err := offline.SavedKeys(bytes.NewReader(file), "s"); err != nil || string(keys[0].Value) != c.Must(t, "DUMP s") {
+	var keys []offline.SavedKey
+	_, err := offline.ReadSaved(bytes.NewReader(file), "s", func(int, *keyspace.Key) (bool, error) { return false, nil }, func(s offline.Saved) error {
+		keys = s.Keys
+		return nil
+	})
+	if err != nil || string(keys[0].Value) != c.Must(t, "DUMP s") {
 		t.Errorf("the backup has another stream: %v", err)
 	}
 	for _, partitions := range []int{1, 3} {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -55,7 +56,7 @@ func TestDirectoryKeepsItsPartitions(t *testing.T) {
 
 func debugAllowed(c *config.Config) { c.EnableDebugCommand = config.DebugYes }
 
-// Check and DumpLog show which group each part of the log belongs to.
+// Examine and DumpLog show which group each part of the log belongs to.
 func TestToolsKnowAllGroups(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -66,14 +67,14 @@ func TestToolsKnowAllGroups(t *testing.T) {
 	}
 	c.Must(t, "SAVE")
 	must.OK(t, p.stop(t))
-	var check, dump, one strings.Builder
-	must.OK(t, Check(dir, &check))
-	all := DumpOptions{Group: -1, To: math.MaxUint64}
-	must.OK(t, DumpLog(dir, all, &dump))
-	must.OK(t, DumpLog(dir, DumpOptions{Group: 2, To: all.To}, &one))
+	var dump, one strings.Builder
+	check := must.Get(offline.Examine(dir))(t)
+	all := offline.DumpOptions{Group: -1, To: math.MaxUint64}
+	must.OK(t, offline.DumpLog(dir, all, &dump))
+	must.OK(t, offline.DumpLog(dir, offline.DumpOptions{Group: 2, To: all.To}, &one))
 	for _, want := range []string{"3 partitions, in Raft groups 1 to 3", "group 1: ", "group 3: ", "of group 2: index"} {
 		if !strings.Contains(check.String(), want) {
-			t.Errorf("check says nothing of %q:\n%s", want, &check)
+			t.Errorf("check says nothing of %q:\n%s", want, check)
 		}
 	}
 	entries := strings.Count(dump.String(), "XADD")

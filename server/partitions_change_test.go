@@ -18,6 +18,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
@@ -222,7 +223,7 @@ func TestBackupAndRecoveryOfPartitionsOnSeveralNodes(t *testing.T) {
 		wantReply(t, len(p.partitions.All()), "2")
 	}
 	dir := filepath.Join(t.TempDir(), "restored")
-	if _, err := Restore(bytes.NewReader(backupOf(t, c.nodes[0])), dir, RestoreOptions{}); err != nil {
+	if _, err := offline.Restore(bytes.NewReader(backupOf(t, c.nodes[0])), dir, offline.RestoreOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(start(t, vfs.OS(), func(c *config.Config) { c.Dir = dir }))

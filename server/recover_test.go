@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -23,12 +24,12 @@ import (
 const newDir = "/new"
 
 // recoverOn recovers on a machine from which no other can be reached.
-func recoverOn(t *testing.T, fs vfs.FS, to string, from ...string) (*Recovery, error) {
+func recoverOn(t *testing.T, fs vfs.FS, to string, from ...string) (*offline.Recovery, error) {
 	unreachable := func(context.Context, string) (net.Conn, error) { return nil, errors.New("unreachable") }
 	return Recover(t.Context(), Outside{FS: fs, Dial: unreachable}, servertest.Config(), from, to, discard)
 }
 
-func recovered(t *testing.T, fs vfs.FS, from ...string) *Recovery {
+func recovered(t *testing.T, fs vfs.FS, from ...string) *offline.Recovery {
 	t.Helper()
 	r, err := recoverOn(t, fs, newDir, from...)
 	must.OK(t, err)

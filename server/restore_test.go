@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -43,7 +44,7 @@ func TestRestoredDirectoryWithADamagedSnapshotDoesNotStart(t *testing.T) {
 	p := start(t, newDisk())
 	dial(t, p).Must(t, "SET k v")
 	dir := filepath.Join(t.TempDir(), "restored")
-	if _, err := Restore(bytes.NewReader(backupOf(t, p)), dir, RestoreOptions{}); err != nil {
+	if _, err := offline.Restore(bytes.NewReader(backupOf(t, p)), dir, offline.RestoreOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "snapshots", "*", "*.snap"))
@@ -75,7 +76,7 @@ func TestRestoreWithAnotherNumberOfPartitions(t *testing.T) {
 	for _, partitions := range []int{1, 2, 8} {
 		same, other := filepath.Join(t.TempDir(), "same"), filepath.Join(t.TempDir(), "other")
 		for dir, n := range map[string]int{same: 0, other: partitions} {
-			if _, err := Restore(bytes.NewReader(saved), dir, RestoreOptions{Partitions: n}); err != nil {
+			if _, err := offline.Restore(bytes.NewReader(saved), dir, offline.RestoreOptions{Partitions: n}); err != nil {
 				t.Fatal(err)
 			}
 		}

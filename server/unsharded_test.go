@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -66,7 +67,7 @@ func TestUnshardedDatabaseIsRestoredToMorePartitions(t *testing.T) {
 		SELECT 1; MSET a 1 b 2; MILLRACE DATABASE 1 UNSHARDED => OK
 		SELECT 0; MSET a 3 b 4; SWAPDB 0 1 => OK`)
 	dir := filepath.Join(t.TempDir(), "data")
-	if _, err := Restore(bytes.NewReader(backupOf(t, p)), dir, RestoreOptions{Partitions: 3}); err != nil {
+	if _, err := offline.Restore(bytes.NewReader(backupOf(t, p)), dir, offline.RestoreOptions{Partitions: 3}); err != nil {
 		t.Fatal(err)
 	}
 	dial(t, start(t, vfs.OS(), func(c *config.Config) { c.Dir = dir })).ExpectLines(t, `

@@ -237,15 +237,6 @@ func (c *Cursor) FramedSize() int {
 // ID returns the ID of the current entry.
 func (c *Cursor) ID() ID { return c.entry.id }
 
-// NumFields returns the total number of names and values in the current entry, or 0 if there is no current entry.
-func (c *Cursor) NumFields() int {
-	if !c.atEntry() {
-		return 0
-	}
-	c.needEntries()
-	return c.chunk.numFields(c.entry)
-}
-
 // AppendFields appends the current entry's names and values, alternating, to dst. The slices alias the stream's immutable memory: they
 // stay valid indefinitely (but see Scan and Borrow), and the caller must not modify them.
 func (c *Cursor) AppendFields(dst [][]byte) [][]byte {

@@ -84,6 +84,4 @@
 //
 // Packages groups, rdb, keyspace and commands import this package. It does no I/O except through a Place, and uses neither a clock nor
 // random numbers. Only the subpackage slab starts a goroutine. A Stream is not safe for concurrent use; see Clone.
-//
-// The exported names of version 0.6.0 keep working. Names added since then may change at any time.
 package streams

@@ -60,16 +60,6 @@ func (c *chunk) names() (n, pos int) {
 	return int(count), pos
 }
 
-// numFields returns the total number of names and values in an entry.
-func (c *chunk) numFields(e entry) int {
-	if e.flags&sharesNames != 0 {
-		n, _ := c.names()
-		return n
-	}
-	n, _ := uvarint(c.buf, e.fields)
-	return int(n)
-}
-
 // appendFields appends the names and values of an entry to dst.
 func (c *chunk) appendFields(dst [][]byte, e entry) [][]byte {
 	var part []byte

@@ -54,7 +54,7 @@ func CheckInvariants(t interface {
 	var last ID
 	s.EachPack(func(h Held) bool {
 		packed.Packs, packed.Size = packed.Packs+1, packed.Size+h.Occupied
-		if h.Shared() {
+		if h.shared {
 			packed.Blocks++
 		}
 		last = h.Last

@@ -19,9 +19,6 @@ type SharedPlace interface {
 	TryLoad(block *Pack, half Half) bool
 }
 
-// Shared reports whether the pack consists of blocks, which may belong to different streams.
-func (p *Pack) Shared() bool { return p.shared }
-
 // Block returns the block of a shared pack that has the given position in the entries half. The result supports Load, Open and Place.
 func (p *Pack) Block(offset, size int64) *Pack {
 	return &Pack{number: p.number, size: size, whole: p, offset: offset}

@@ -8,12 +8,6 @@ import (
 
 const packVersion = 1
 
-// ForEachPiece is like ForEachChunk, for a snapshot that references packs. It calls pack with a reference to each pack and chunk with
-// each unpacked chunk, and loads no pack. Only a PackTable can restore references to shared packs.
-func (s *Stream) ForEachPiece(chunk, pack func([]byte) error) (err error) {
-	return new(PackTable).ForEachPiece(s, chunk, pack)
-}
-
 // appendName appends the number and the hash of the pack.
 func (p *Pack) appendName(b []byte) []byte {
 	for _, n := range []uint64{uint64(p.number.Group), p.number.Index, uint64(p.number.Count)} {
@@ -70,24 +64,6 @@ func (r *packRef) valid() bool {
 		return true
 	}
 	return false
-}
-
-// NamedPack decodes a pack reference written by ForEachPiece. The returned pack cannot be read until Shelve sets its storage location.
-func NamedPack(b []byte) (*Pack, error) {
-	r, err := decodePack(b)
-	return r.pack, err
-}
-
-// AddPack is like AddChunk, for a pack reference. Before the pack is read, the caller must set its storage location with Shelve.
-func (s *Stream) AddPack(b []byte) (*Pack, error) {
-	r, err := decodePack(b)
-	if err == nil {
-		err = restoreRef(s, &r)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return r.pack, nil
 }
 
 func restoreRef(s *Stream, r *packRef) error {

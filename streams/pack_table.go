@@ -22,7 +22,8 @@ type packIdentity struct {
 	hash   PackHash
 }
 
-// ForEachPiece is like Stream.ForEachPiece, but one call of pack may cover several blocks.
+// ForEachPiece is like Stream.ForEachChunk, for a snapshot that references packs. It calls pack with references to packs and chunk with
+// each unpacked chunk, and loads no pack. One call of pack may cover several blocks.
 func (t *PackTable) ForEachPiece(s *Stream, chunk, pack func([]byte) error) (err error) {
 	blocks, base := 0, uint64(0) // of the record in t.buf
 	flush := func() {
@@ -77,8 +78,8 @@ func (t *PackTable) appendPack(b []byte, p *Pack) []byte {
 	return b
 }
 
-// Restore is like Stream.AddPack, for the output of PackTable.ForEachPiece. It returns the packs that b is the first to use. If s is
-// nil, it only returns those.
+// Restore is like Stream.AddChunk, for the references of ForEachPiece. It returns the packs that b is the first to use, which cannot be
+// read until Shelve sets their storage location. If s is nil, it only returns those.
 func (t *PackTable) Restore(s *Stream, b []byte) ([]*Pack, error) {
 	if len(b) < 2 || b[0] != blocksVersion {
 		r, err := decodePack(b)

@@ -126,7 +126,7 @@ func pieces(s *streams.Stream) (all [][]byte) {
 	add := func(kind byte) func([]byte) error {
 		return func(b []byte) error { all = append(all, append([]byte{kind}, b...)); return nil }
 	}
-	_ = s.ForEachPiece(add('c'), add('p'))
+	_ = new(streams.PackTable).ForEachPiece(s, add('c'), add('p'))
 	return all
 }
 

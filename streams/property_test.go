@@ -271,14 +271,14 @@ func sameEntries(t fataler, c streams.Cursor, want []twinEntry) {
 			t.Fatalf("entry %v takes %d bytes in a reply, want %d", e.id, got, want)
 		}
 		fields := c.AppendFields(nil)
-		if c.ID() != e.id || c.NumFields() != len(e.fields) || !slices.EqualFunc(fields, e.fields, bytes.Equal) {
+		if c.ID() != e.id || !slices.EqualFunc(fields, e.fields, bytes.Equal) {
 			t.Fatalf("entry %v %q, want %v %q", c.ID(), fields, e.id, e.fields)
 		}
 	}
 	if c.Next() {
 		t.Fatalf("the cursor goes on with %v", c.ID())
 	}
-	if c.Next() || c.NumFields() != 0 || len(c.AppendFields(nil)) != 0 {
+	if c.Next() || len(c.AppendFields(nil)) != 0 {
 		t.Fatalf("the cursor has an entry after its end")
 	}
 }

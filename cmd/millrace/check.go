@@ -6,14 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/backup/archive"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/server/config"
 )
 
-func newCheck(check func(string) (*server.Findings, error)) *cobra.Command {
+func newCheck(check func(string) (*offline.Findings, error)) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [file]",
 		Short: "Verify a data directory, a backup or an archive",
@@ -25,8 +24,8 @@ func newCheck(check func(string) (*server.Findings, error)) *cobra.Command {
 		Args:    wantArgs(0, 1),
 	}
 	show := newFlagGroup("Output")
-	output := addOutput(cmd, show.Flags, server.Findings{})
-	output.withFile(cmd, server.BackupContent{})
+	output := addOutput(cmd, show.Flags, offline.Findings{})
+	output.withFile(cmd, offline.BackupContent{})
 	output.withArchive(cmd, offline.ArchiveContent{})
 	addFlags(cmd, append([]config.FlagGroup{show}, archiveFlags("dir")...))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -55,7 +54,7 @@ func checkBackup(cmd *cobra.Command, path string, c *config.Config, o *output) e
 		return err
 	}
 	defer from.Close()
-	content, err := server.ExamineBackup(from)
+	content, err := offline.ExamineBackup(from)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/offline"
 )
 
 func TestNodeIsNotToldThePasswordOfTheRedis(t *testing.T) {
@@ -43,7 +43,7 @@ func TestErrorsShowNoPassword(t *testing.T) {
 			{"restore", "--from", address, "--dir", t.TempDir()}, {"cluster", "status", "--addr", address},
 		} {
 			var out bytes.Buffer
-			if code := run(args, commandSet{Check: server.Examine}, &out, &out); code == 0 || strings.Contains(out.String(), "sesame") {
+			if code := run(args, commandSet{Check: offline.Examine}, &out, &out); code == 0 || strings.Contains(out.String(), "sesame") {
 				t.Errorf("%q: exit code %d: %s", args, code, &out)
 			}
 		}

@@ -12,12 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 )
 
-func newLog(dump func(string, server.DumpOptions, io.Writer) error) *cobra.Command {
+func newLog(dump func(string, offline.DumpOptions, io.Writer) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "log",
 		Short: "Inspect the write-ahead log of a data directory or an archive",
@@ -28,8 +27,8 @@ func newLog(dump func(string, server.DumpOptions, io.Writer) error) *cobra.Comma
 	return cmd
 }
 
-func newLogDump(dump func(string, server.DumpOptions, io.Writer) error) *cobra.Command {
-	var o server.DumpOptions
+func newLogDump(dump func(string, offline.DumpOptions, io.Writer) error) *cobra.Command {
+	var o offline.DumpOptions
 	var s logFilter
 	cmd := &cobra.Command{
 		Use:   "dump [archive]",

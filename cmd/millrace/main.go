@@ -9,13 +9,14 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/memory"
 )
 
 func main() {
 	logging.Disable() // go-redis would print errors that it also returns
-	set := commandSet{Serve: serveDedicated, Check: server.Examine, DumpLog: server.DumpLog}
+	set := commandSet{Serve: serveDedicated, Check: offline.Examine, DumpLog: offline.DumpLog}
 	os.Exit(run(argumentsOf(os.Args), set, os.Stdout, os.Stderr))
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -32,10 +33,10 @@ func fakes(err error) commandSet {
 			ready("127.0.0.1:40001")
 			return err
 		},
-		Check: func(dir string) (*server.Findings, error) {
-			return &server.Findings{Node: "in " + dir}, err
+		Check: func(dir string) (*offline.Findings, error) {
+			return &offline.Findings{Node: "in " + dir}, err
 		},
-		DumpLog: func(dir string, o server.DumpOptions, w io.Writer) error {
+		DumpLog: func(dir string, o offline.DumpOptions, w io.Writer) error {
 			fmt.Fprintln(w, "dumped", dir, o.Group, o.From, o.To)
 			return err
 		},

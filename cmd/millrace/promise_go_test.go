@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -20,9 +19,9 @@ import (
 
 const module = "github.com/millrace-io/millrace/"
 
-// importable are the packages that other programs may import. All others are internal.
+// importable are the packages with promised names.
 var importable = []string{
-	"server", "server/config", "streams", "groups", "resp/wire", "rdb", "glob", "storage/vfs",
+	"server", "server/config", "storage/vfs",
 	"messaging", "messaging/brokertest", "messaging/eventstore", "messaging/jobs", "messaging/kafka", "messaging/memory", "messaging/middleware", "messaging/millrace",
 	"messaging/millracetest", "messaging/nats", "messaging/outbox", "messaging/pipeline", "messaging/rabbitmq", "messaging/request", "messaging/saga",
 	"messaging/telemetry",
@@ -79,8 +78,8 @@ func objectLines(dir string, o types.Object) []string {
 }
 
 // typeLines lists a type with its fields and methods. A struct may gain more of both, but a comparable struct with exported fields
-// must stay comparable. An interface that other programs can implement is a single line with all its methods, since a new method would
-// break them. A closed interface has a method that only its package can implement, and may gain more.
+// must stay comparable. An interface is a single line with all its methods, since a new method would break the programs that
+// implement it.
 func typeLines(name string, t types.Type) (lines []string) {
 	switch u := t.Underlying().(type) {
 	case *types.Struct:
@@ -96,31 +95,15 @@ func typeLines(name string, t types.Type) (lines []string) {
 		}
 		lines = append(append(lines, fmt.Sprintf("go type %s: %s", name, kind)), fields...)
 	case *types.Interface:
-		if !closed(u) {
-			return append(lines, fmt.Sprintf("go type %s: open %s", name, typeText(u)))
-		}
-		lines = append(lines, fmt.Sprintf("go type %s: closed interface", name))
+		return []string{fmt.Sprintf("go type %s: open %s", name, typeText(u))}
 	default:
 		lines = append(lines, fmt.Sprintf("go type %s: %s", name, typeText(u)))
 	}
 	return append(lines, methodLines(name, t)...)
 }
 
-func closed(i *types.Interface) bool {
-	for m := range i.Methods() {
-		if !m.Exported() {
-			return true
-		}
-	}
-	return false
-}
-
 func methodLines(name string, t types.Type) (lines []string) {
-	all := types.NewMethodSet(t)
-	if !types.IsInterface(t) {
-		all = types.NewMethodSet(types.NewPointer(t))
-	}
-	for m := range all.Methods() {
+	for m := range types.NewMethodSet(types.NewPointer(t)).Methods() {
 		if !m.Obj().Exported() {
 			continue
 		}
@@ -133,15 +116,9 @@ func methodLines(name string, t types.Type) (lines []string) {
 	return lines
 }
 
-// forwarded maps a package to the package that re-exports its types as aliases.
-var forwarded = map[string]string{"server/backup/offline": "server"}
-
 // typeText formats a type without parameter names, since no program depends on them.
 func typeText(t types.Type) string {
-	return types.TypeString(unnamed(t), func(p *types.Package) string {
-		pkg := strings.TrimPrefix(p.Path(), module)
-		return cmp.Or(forwarded[pkg], pkg)
-	})
+	return types.TypeString(unnamed(t), func(p *types.Package) string { return strings.TrimPrefix(p.Path(), module) })
 }
 
 func unnamed(t types.Type) types.Type {

@@ -3,7 +3,6 @@ package main
 import (
 	"flag"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,7 +12,7 @@ import (
 
 var promise = flag.String("promise", "", "the version to be released, whose new names TestPromisedNamesStay adds to the list")
 
-// promised lists all names of released versions, each under the first version that had it. Names that are promised before their
+// promised lists the names of released versions, each under the first version that had it. Names that are promised before their
 // release come last, under next.
 const (
 	promised = "testdata/promised.txt"
@@ -84,25 +83,7 @@ func replacementOf(line string, there []string) string {
 	return ""
 }
 
-// frozen matches the names of the packages whose recorded names stay, but which promise no new ones.
-var frozen = regexp.MustCompile(`^go \w+ \(?\*?(streams|groups|rdb)\.`)
-
-func TestCorePackagesPromiseNoNewNames(t *testing.T) {
-	for line, want := range map[string]bool{
-		"go func rdb.New: func()":                      true,
-		"go method (*groups.Group).New: func()":        true,
-		"go method streams.ID.New: func()":             true,
-		"go field streams.Trim.New: int":               true,
-		"go func server.New: func() *groups.Group":     false,
-		"go func messaging/millrace.New: func() error": false,
-	} {
-		if got := frozen.MatchString(line); got != want {
-			t.Errorf("%s: frozen is %t, want %t", line, got, want)
-		}
-	}
-}
-
-// extend adds the new names to the list, under the version that promises them.
+// extend adds the new names to the list, under the version that promises them. Of the Go names, it adds those that user docs show.
 func extend(t *testing.T, text string, known map[string]bool, there []string) {
 	heading := "\n== " + *promise + "\n"
 	if strings.Contains(text, next) {
@@ -110,8 +91,9 @@ func extend(t *testing.T, text string, known map[string]bool, there []string) {
 	} else {
 		text += heading
 	}
+	docs := readUserDocs(t)
 	for _, line := range there {
-		if !known[line] && !frozen.MatchString(line) {
+		if !known[line] && (!strings.HasPrefix(line, "go ") || docs.shows(line)) {
 			known[line] = true
 			text += line + "\n"
 		}

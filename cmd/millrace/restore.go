@@ -6,13 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 )
 
 func newRestore() *cobra.Command {
-	var options server.RestoreOptions
+	var options offline.RestoreOptions
 	var point recoveryPoint
 	cmd := &cobra.Command{
 		Use:   "restore file",
@@ -52,7 +51,7 @@ func newRestore() *cobra.Command {
 			options.Partitions = c.Partitions
 		}
 		defer untilInterrupt(cmd)()
-		content, err := server.Restore(interruptible{from, cmd.Context()}, c.Dir, options)
+		content, err := offline.Restore(interruptible{from, cmd.Context()}, c.Dir, options)
 		if err != nil {
 			return fmt.Errorf("restore %s: %w", args[0], err)
 		}

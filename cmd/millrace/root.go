@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/spool"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/offline"
 )
 
 // commandSet holds the functions that the commands call. main fills it in.
@@ -17,9 +18,9 @@ type commandSet struct {
 	Serve serveFunc
 	// Check verifies a data directory and returns its findings. An error means that the directory is damaged or unreadable; in the
 	// latter case there are no findings.
-	Check func(dir string) (*server.Findings, error)
+	Check func(dir string) (*offline.Findings, error)
 	// DumpLog writes the log of a data directory as text.
-	DumpLog func(dir string, o server.DumpOptions, w io.Writer) error
+	DumpLog func(dir string, o offline.DumpOptions, w io.Writer) error
 }
 
 // run executes the command line args and returns the exit code.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/internal/release"
 )
 
 // build describes how the binary was built.
@@ -20,7 +20,7 @@ type build struct {
 }
 
 func thisBuild() build {
-	return build{Version: server.Version, Commit: server.Commit(), Date: server.CommitDate(), Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH}
+	return build{Version: release.Version, Commit: release.Commit(), Date: release.CommitDate(), Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH}
 }
 
 func newVersion() *cobra.Command {

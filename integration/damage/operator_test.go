@@ -15,7 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/packs"
@@ -218,7 +218,7 @@ func (o *operator) begin() {
 	o.noteRecovery(o.recover(err))
 }
 
-func (o *operator) noteRecovery(recovery *server.Recovery) {
+func (o *operator) noteRecovery(recovery *offline.Recovery) {
 	o.t.Log(recovery)
 	for _, l := range recovery.Lost {
 		o.reports = append(o.reports, report{l.Stream, l.First, l.Last, l.Entries})

@@ -23,6 +23,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/servertest"
@@ -153,7 +154,7 @@ func (s *site) wantRecoveryAdvised(cause error) {
 }
 
 // recover does what the message of a start that has failed advises.
-func (s *site) recover(cause error) *server.Recovery {
+func (s *site) recover(cause error) *offline.Recovery {
 	s.t.Helper()
 	s.wantRecoveryAdvised(cause)
 	to := s.dir + "-new"

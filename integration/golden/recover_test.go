@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -45,7 +46,7 @@ func TestBackupsOfReleasesCanBeRestored(t *testing.T) {
 		}
 		defer file.Close()
 		dir := t.TempDir()
-		content, err := server.Restore(file, filepath.Join(dir, kinds[0].nodes()[0]), server.RestoreOptions{})
+		content, err := offline.Restore(file, filepath.Join(dir, kinds[0].nodes()[0]), offline.RestoreOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

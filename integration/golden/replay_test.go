@@ -11,7 +11,6 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/backup/archive"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/backup/store"
@@ -42,7 +41,7 @@ func TestArchivesOfReleasesAreReplayed(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer past.Close()
-			if _, err := server.Restore(past, filepath.Join(dir, kinds[0].nodes()[0]), server.RestoreOptions{}); err != nil {
+			if _, err := offline.Restore(past, filepath.Join(dir, kinds[0].nodes()[0]), offline.RestoreOptions{}); err != nil {
 				t.Fatal(err)
 			}
 			answersAsBefore(t, dir, past.Time, filepath.Join(of, "answers.txt"))

@@ -18,12 +18,9 @@ func overwritingOf(f File) overwriting {
 	return likeNewFile
 }
 
-// CopiesOnWrite reports whether overwriting f needs new disk space, although that of a new file would
-// not after Allocate. This is true of a file on btrfs that version 0.6.0 or older has created.
-func CopiesOnWrite(f File) bool { return overwritingOf(f) == needsSpace }
-
-// Reusable reports whether f is as safe to overwrite as a new file after Allocate. A file is not
-// if CopiesOnWrite is true, or if it lacks copy-on-write on a btrfs that keeps several copies of it.
+// Reusable reports whether f is as safe to overwrite as a new file after Allocate. On btrfs, a file
+// is not if it has copy-on-write and a new file would not, as after version 0.6.0 or older, or if it
+// lacks copy-on-write although btrfs keeps several copies of it.
 func Reusable(f File) bool { return overwritingOf(f) == likeNewFile }
 
 func (f *watchedFile) overwriting() overwriting {

@@ -2,7 +2,6 @@ package offline
 
 import (
 	"errors"
-	"io"
 	"path/filepath"
 	"strings"
 
@@ -16,16 +15,6 @@ import (
 
 func openReadOnly(dir string) (*storage.DataDir, error) {
 	return storage.OpenReadOnly(vfs.OS(), dir, storage.ReadOptions{})
-}
-
-// Check verifies a data directory, and writes the findings to w as text.
-func Check(dir string, w io.Writer) error {
-	found, err := Examine(dir)
-	if found == nil {
-		return err
-	}
-	_, failed := io.WriteString(w, found.String())
-	return errors.Join(err, failed)
 }
 
 // Examine reads all of a data directory and verifies every checksum, without modifying anything. On corruption, the error names the

@@ -21,19 +21,6 @@ type SavedKey struct {
 	IsStream bool
 }
 
-// SavedKeys returns the unexpired keys of a backup that match the pattern, and the time of the backup. It reads the whole backup
-// first, and returns no keys from a corrupt one. A matching topic is an error.
-func SavedKeys(from io.Reader, pattern string) (keys []SavedKey, moment time.Time, err error) {
-	moment, err = ReadSaved(from, pattern, func(int, *keyspace.Key) (bool, error) { return false, nil }, func(s Saved) error {
-		if len(s.Topics) > 0 {
-			return fmt.Errorf("topic %.200q has no DUMP format: exclude it from the pattern, or use millrace import", s.Topics[0].Name)
-		}
-		keys = s.Keys
-		return nil
-	})
-	return keys, moment, err
-}
-
 // Saved is the part of a backup that matches a pattern.
 type Saved struct {
 	Keys      []SavedKey
@@ -41,7 +28,8 @@ type Saved struct {
 	Unsharded []int // all unsharded databases
 }
 
-// ReadSaved is like SavedKeys, but passes the keys and topics to use, and omits the keys for which intercept returns true. The key passed to
+// ReadSaved passes the unexpired keys and topics of a backup that match the pattern to use, and returns the time of the backup. It reads the
+// whole backup first, so use gets nothing of a corrupt one. It omits the keys for which intercept returns true. The key passed to
 // intercept, and the topics, are valid only during the calls.
 func ReadSaved(from io.Reader, pattern string, intercept func(database int, k *keyspace.Key) (bool, error), use func(Saved) error) (time.Time, error) {
 	now := time.Now().UnixMilli()
