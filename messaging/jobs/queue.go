@@ -15,7 +15,7 @@ const Group = "workers"
 var errNoName = errors.New("the queue has no name")
 
 // Queue is a stream or a sharded topic with typed jobs. Its methods are safe for concurrent use, and
-// retry through outages. It needs Millrace 0.6.
+// retry through outages. It needs Millrace.
 type Queue struct {
 	// Prioritized makes the queue run the jobs with the highest Options.Priority first. Otherwise it keeps
 	// the order of each Options.Key; it cannot do both. Set it before first use, in producers and workers.
@@ -43,8 +43,6 @@ func Open(url, name string) (*Queue, error) {
 
 // NewQueue returns the queue with a name, on a broker that it may share with others.
 func NewQueue(b *millrace.Broker, name string) *Queue {
-	// This exempts the queue from the broker's deprecated fields. Without settings, it cannot fail.
-	_ = b.Configure(context.Background(), name, millrace.TopicSettings{})
 	return &Queue{broker: b, name: name, status: messaging.Queue{Broker: b, Topic: name, Group: Group}}
 }
 

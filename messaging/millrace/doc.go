@@ -1,4 +1,4 @@
-// Package millrace implements messaging.Broker for Millrace, and for Redis 6.2 and later.
+// Package millrace implements messaging.Broker for Millrace 0.8 and later, and for Redis 6.2 and later.
 //
 // A topic is a stream. Its entries have the fields id, key and data, and one field per header. An entry from another program, without
 // the field data, is read as a JSON object of its fields, so a messaging.Consumer can share a group with programs that do not use this
@@ -8,6 +8,8 @@
 // sequentially across all members. Without the XQ commands this package emulates that with Redis commands, except for the ordering
 // across members.
 //
+// A Millrace that reports a feature level below 8 causes a permanent error.
+//
 // A topic can also be sharded (XQ.TOPIC, or Broker.Shards). The package detects that with XQ.LAYOUT. The topic's KEY then determines the
 // order. If KEY is a field other than key, that field and Message.Key are each other's default. A topic without a KEY keeps no order.
 //
@@ -15,7 +17,6 @@
 //
 //  1. A retry is postponed to the server only if it keeps its order, its limits and its count of attempts.
 //  2. Adds that share a round trip succeed, fail and are cancelled independently.
-//  3. The Broker's deprecated fields never apply to a topic that was passed to Configure.
 //
 // It imports messaging, failover, errcode and xqreply.
 package millrace

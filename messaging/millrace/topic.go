@@ -31,11 +31,11 @@ type TopicSettings struct {
 	// Acknowledged messages count until retention has deleted them.
 	Refuse, RefuseBytes int64
 	// UniqueBy names a field: "key" for Message.Key, or a header. Publishing adds nothing while a message
-	// with the same value waits for its first delivery. It needs Millrace 0.7.
+	// with the same value waits for its first delivery.
 	UniqueBy string
 	// CompactBy names a field too. The topic then keeps only the latest message for each value, those that
 	// are younger than CompactAfter (by default 10 minutes), and those that a group still needs. A message
-	// with a true value in the header that Tombstone names deletes its key. They need Millrace 0.7, and exclude UniqueBy.
+	// with a true value in the header that Tombstone names deletes its key. They exclude UniqueBy.
 	CompactBy, Tombstone string
 	CompactAfter         time.Duration
 	// Unset turns off settings, by their names in XQ.SET, such as "MAXAGE".
@@ -46,9 +46,6 @@ type TopicSettings struct {
 // Producer.Publish does. A program can call it at each start. It rejects a change that combines
 // compaction with a retention limit, so that keys would lose their values, unless the call names both.
 //
-// From then on, the broker's deprecated fields do not apply to the topic. With empty settings, that is
-// the only effect, and Configure does not contact the server.
-//
 // Redis supports only MaxLen. There it applies while this broker publishes, and deletes the oldest
 // messages even if they are unread.
 func (b *Broker) Configure(ctx context.Context, topic string, s TopicSettings) error {
@@ -58,10 +55,6 @@ func (b *Broker) Configure(ctx context.Context, topic string, s TopicSettings) e
 	if s.DeleteAcked && s.MaxLen != 0 {
 		return messaging.Permanent(fmt.Errorf("configure topic %q: DeleteAcked cannot be combined with MaxLen", topic))
 	}
-	b.mu.Lock()
-	maxLen := b.exempt[topic]
-	b.exempt[topic] = maxLen
-	b.mu.Unlock()
 	if s.words(layout{}) == nil {
 		return nil
 	}
@@ -77,18 +70,15 @@ func (b *Broker) configure(ctx context.Context, topic string, s *TopicSettings) 
 	if err != nil {
 		return err
 	}
-	if !has.rules {
-		return b.configureWithoutAlter(has, topic, s)
-	}
-	if s.keyWords() != nil && !has.keys {
-		return messaging.Permanent(errNoKeys)
+	if !has.millrace {
+		return b.configureRedis(topic, s)
 	}
 	l, err := b.ensureTopic(ctx, has, topic)
 	if err != nil {
 		return err
 	}
 	if s.limitWords() != nil || s.CompactBy != "" {
-		former, err := b.streamSettings(ctx, has, topic)
+		former, err := b.streamSettings(ctx, topic)
 		if err != nil {
 			return err
 		}
@@ -117,18 +107,25 @@ func (s *TopicSettings) checkKeysSurvive(former []string) error {
 	return nil
 }
 
-// configureWithoutAlter records MaxLen for the XADDs to Redis.
-func (b *Broker) configureWithoutAlter(has *capabilities, topic string, s *TopicSettings) error {
+// configureRedis records MaxLen for the XADDs to Redis.
+func (b *Broker) configureRedis(topic string, s *TopicSettings) error {
 	others := *s
 	others.MaxLen = 0
 	others.Unset = slices.DeleteFunc(slices.Clone(s.Unset), func(name string) bool { return strings.EqualFold(name, "MAXLEN") })
-	if has.queues || others.words(layout{}) != nil {
-		return messaging.Permanent(fmt.Errorf("%w: topic settings need Millrace 0.4, or Redis for MaxLen alone", errors.ErrUnsupported))
+	if others.words(layout{}) != nil {
+		return messaging.Permanent(fmt.Errorf("%w: topic settings other than MaxLen need Millrace", errors.ErrUnsupported))
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.exempt[topic] = s.MaxLen
+	b.maxLens[topic] = s.MaxLen
 	return nil
+}
+
+// redisMaxLen returns the MAXLEN for an XADD to Redis, or 0.
+func (b *Broker) redisMaxLen(topic string) int64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.maxLens[topic]
 }
 
 func (s *TopicSettings) unsets(option string) bool {
@@ -180,24 +177,14 @@ func number(option string, value int64) []any {
 	return []any{option, value}
 }
 
-var errNoKeys = fmt.Errorf("%w: UniqueBy and CompactBy need Millrace 0.7, at feature level 7", errors.ErrUnsupported)
-
-// streamSettings returns the settings of a topic that may be keyed. They are empty if the topic is
+// streamSettings returns the settings of a topic. They are empty if the topic is
 // missing, or the user may not ask.
-func (b *Broker) streamSettings(ctx context.Context, has *capabilities, topic string) ([]string, error) {
-	if !has.keys {
-		return nil, nil
-	}
+func (b *Broker) streamSettings(ctx context.Context, topic string) ([]string, error) {
 	reply, err := b.client.Do(ctx, "XQ.INFO", topic).Result()
 	if err != nil && !errcode.Is(err, errcode.NoSuchKey, errcode.NoPerm) {
 		return nil, b.Failure(err)
 	}
 	return xqreply.InfoOf(reply).Settings, nil
-}
-
-func (b *Broker) isCompacted(ctx context.Context, has *capabilities, topic string) (bool, error) {
-	settings, err := b.streamSettings(ctx, has, topic)
-	return hasAny(settings, "COMPACTBY"), err
 }
 
 // hasAny reports whether the settings of a stream or a group include one of the options.
