@@ -1,40 +1,84 @@
-// A program for version 0.8.0. It must compile against every later version, so it only ever gains lines.
+// The calls that the user docs of 0.8.0 show. They must compile against later versions: never adapt them.
 import {
-  addTypedJob, encodeResult, type JobStatus, parseTypedJob, Queue, ResultDroppedError, type TypedAddOptions, type TypedJob,
-  typedResult, Worker,
+  AddManyError, addTypedJob, encodeResult, JobFailedError, parseTypedJob, PermanentError, Queue, ResultDroppedError,
+  RetryAfter, TimeoutError, typedResult, UnknownOutcomeError, Worker,
 } from 'millrace'
 
 interface Mail { to: string }
 
-// Literals: with only the required members, and with all.
+const sentinel = { addresses: ['node1:26379', 'node2:26379'], name: 'mymaster', password: 'secret' }
+const signal = AbortSignal.abort()
 
-const noOptions: TypedAddOptions = {}
-const options: TypedAddOptions = {
-  id: 'a', delay: 1, every: 1, cron: '* * * * *', timeZone: 'UTC', timeout: 1, key: 'k', unique: 'u', priority: 1,
+// Workers.
+
+export async function work(): Promise<void> {
+  const worker = new Worker('mail', async job => {
+    const parts: [string, Record<string, string>, [Buffer, Buffer][], number, AbortSignal] = [
+      job.id, job.fields, job.raw, job.attempt, job.signal,
+    ]
+    job.progress('sending')
+    if (job.attempt > 1) {
+      throw new PermanentError('text')
+    }
+    return parts
+  }, {
+    url: 'rediss://a', sentinel, tls: { ca: 'PEM', checkServerIdentity: () => undefined },
+    group: 'g', concurrency: 1, timeout: 1, telemetry: true,
+    ackWait: 1, maxAttempts: 1, deadLetter: 'dead', backoff: [1, 2], orderBy: 'k', batch: 1, exclusive: true,
+    priorityBy: 'p', fairBy: 'k', keyLimit: 1, maxInFlight: 1, rate: [1, 2], keyRate: [1, 2], expire: 1, history: 1,
+    historyBytes: 1, consumerIdle: 1, perShard: true,
+    retention: { maxLen: 1, maxAge: 1, maxBytes: 1, acked: true, refuse: 1, refuseBytes: 1, uniqueBy: 'k' },
+  })
+  worker.on('error', error => error.message).on('failed', (job, error) => [job.id, error.message])
+  await Promise.all([worker.ready, worker.close(), worker.close(1), worker.closed])
 }
-export const jobs: [TypedJob, TypedJob<Mail>] = [
-  { type: 'mail', data: null },
-  { type: 'mail', data: { to: 'ann' }, key: 'k', priority: 1 },
-]
-export const parsed: TypedJob = parseTypedJob({ id: '1-0', fields: { type: 'mail', data: '1' } })
-export const dropped = (job: JobStatus): Error => new ResultDroppedError('dropped', job)
 
-export const worker = new Worker('jobs', job => {
+export const typedWorker = new Worker('jobs', job => {
   const { type, data, key, priority } = parseTypedJob<Mail>(job)
   const parts: [string, string, string | undefined, number | undefined] = [type, data.to, key, priority]
+  if (parseTypedJob(job).type !== 'mail') {
+    throw job.attempt > 1 ? new RetryAfter(1) : new RetryAfter(1, 'unknown type')
+  }
   return encodeResult(parts)
-}, { orderBy: 'key', history: 600_000 })
+})
 
-export async function produce(queue: Queue): Promise<number | JobStatus> {
-  const id: string = await addTypedJob(queue, 'mail', { to: 'ann' })
-  await typedResult(queue, await addTypedJob(queue, 'mail', 1n, noOptions))
-  await addTypedJob(queue, 'mail', null, options)
+// Queues.
+
+/** The functions for typed jobs accept a subclass. */
+class Mails extends Queue {}
+
+export async function produce(mail: Mail, mails: AsyncIterable<Mail>): Promise<unknown> {
+  const queue = new Queue('mail', { url: 'rediss://a', sentinel, tls: { ca: 'PEM' }, group: 'g', telemetry: true })
+  const options = { id: 'a', delay: 1, every: 1, cron: '* * * * *', timeZone: 'UTC', timeout: 1 }
+  const ids: string[] = [
+    await queue.add(mail),
+    await queue.add(mail, { id: 'a', delay: 1, every: 1, cron: '* * * * *', timeZone: 'UTC', timeout: 1 }),
+    await addTypedJob(new Mails('mail'), 'mail', mail),
+    await addTypedJob(queue, 'mail', 1n, { ...options, key: 'k', unique: 'u', priority: 1 }),
+  ]
+  const job = await queue.job(ids[0])
+  const { waiting, running, retrying, parked, scheduled, dead, done } = await queue.counts()
   try {
-    return await typedResult<number>(queue, id, { timeout: 1, signal: AbortSignal.abort() })
+    const texts: (string | null)[] = [
+      job.state, job.progress, job.error, job.result, job.redrivenAs,
+      await queue.result(ids[0]),
+      await queue.result(ids[0], { timeout: 1, signal }),
+    ]
+    const numbers: number[] = [
+      job.attempts ?? 0, waiting, running, retrying, parked, scheduled, dead, done,
+      await queue.addMany([mail]),
+      await queue.addMany(mails, { id: fields => fields.to, timeout: 1 }),
+      await typedResult<number>(queue, ids[0], { timeout: 1, signal }),
+    ]
+    const flags: boolean[] = [job.resultDropped, await queue.cancel(ids[0]), await queue.abort(ids[0])]
+    const bytes: Buffer | null = await queue.result(ids[0], { raw: true })
+    return [texts, numbers, flags, bytes, await typedResult(queue, ids[0])]
   } catch (error) {
-    if (error instanceof ResultDroppedError) {
-      return error.job
+    if (error instanceof AddManyError) {
+      return error.added.toFixed()
     }
-    throw error
+    return [JobFailedError, ResultDroppedError, TimeoutError, UnknownOutcomeError].some(kind => error instanceof kind)
+  } finally {
+    await queue.close()
   }
 }
