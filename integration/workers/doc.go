@@ -8,7 +8,7 @@
 // failover and all other scenarios, on either a stream or a topic. Trials run every combination,
 // and the built packages.
 //
-// released_test.go checks that the programs and the tests of releases work with today's packages.
+// released_test.go checks that the documented calls and the tests of the last release work with today's packages.
 //
 // # Driver protocol
 //

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var jobScenarios = []scenario{
@@ -195,31 +194,5 @@ func TestOneTraceAcrossThePackages(t *testing.T) {
 		if sent == nil || !strings.Contains(q.output(), "SPAN process "+sent[1]) {
 			t.Errorf("%s does not continue the trace of %s:\n%s", pair[1].name, pair[0].name, &p.out)
 		}
-	}
-}
-
-func TestWorkersOnAReleasedServer(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "builds release 0.5.0")
-	p, err := node.Serve(node.ProgramOf(t, "ce1bbc91"), t.TempDir(), "--http-addr", "", "--partitions", "2")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(p.Kill)
-	chosen := slices.DeleteFunc(slices.Concat(scenarios, faultScenarios), func(s scenario) bool {
-		return !s.quick && !strings.HasPrefix(s.name, "crash")
-	})
-	for i := range chosen {
-		if chosen[i].name == "documented rights" {
-			chosen[i].notInGo = "expectHeartbeats needs a history"
-		}
-	}
-	runScenariosOn(t, p.Addr, append(drivers, goLibrary), append(chosen, scenario{name: "history needs a newer server", run: historyIsRejected}))
-}
-
-func historyIsRejected(q *queue) {
-	q.settings.HistoryMs = neverMs
-	q.start().awaitExit(1)
-	if !strings.Contains(q.output(), "needs Millrace 0.6") {
-		q.t.Error("the error does not name the version")
 	}
 }

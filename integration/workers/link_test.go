@@ -20,6 +20,10 @@ type link struct {
 	slow       bool        // the replies of all connections share 1 MB/s
 	mutesAfter string      // a connection gets no more replies once it has sent this command
 
+	info     func(n int64) string // if set, returns the reply to the nth INFO
+	infos    atomic.Int64
+	commands atomic.Int64 // all but INFO, and CLIENT, which redis-py sends when it connects
+
 	// node is the number of the node that new connections reach. The earlier nodes have lost their quorum.
 	node    atomic.Int64
 	sending sync.Mutex
@@ -82,6 +86,12 @@ func (l *link) serve(conn net.Conn, addr string) {
 			return
 		}
 		encoded := command.Append(nil)
+		if name := strings.ToUpper(command.Word(0)); name != "INFO" && name != "CLIENT" {
+			l.commands.Add(1)
+		}
+		if l.info != nil && strings.EqualFold(command.Word(0), "INFO") {
+			encoded = resptest.Encode([]string{"ECHO", l.info(l.infos.Add(1))})
+		}
 		if node != l.node.Load() {
 			encoded = failWith("CLUSTERDOWN no quorum")
 		}

@@ -30,11 +30,6 @@ func TestPythonUnderGunicorn(t *testing.T) {
 	runPythonTests(t, pythonWithModule(t, "gunicorn"), node.Program(t), "check_gunicorn.py")
 }
 
-func TestPythonWithReleasedServer(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "builds release 0.5.0")
-	runPythonTests(t, pythonWithSources(t), node.ProgramOf(t, "ce1bbc91"), "check_old_server.py")
-}
-
 func TestPythonTelemetry(t *testing.T) {
 	python := pythonWithModule(t, "opentelemetry.sdk.trace")
 	t.Parallel()

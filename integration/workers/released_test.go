@@ -14,7 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
-// releasedPrograms has a directory for each release, with a program in each language.
+// releasedPrograms has a directory for the last release, with its documented calls in each language.
 const releasedPrograms = "testdata/released"
 
 func TestProgramsOfReleasesTypeCheck(t *testing.T) {
@@ -102,12 +102,28 @@ var announcedBreaks = []struct{ file, test, reason string }{
 		"add cannot reuse the ID of a delayed job within the deduplication window",
 	},
 	{"python/tests/test_package.py", "test_bad_arguments_add_nothing", "add accepts a negative delay"},
+	{"node/test/jobs.test.mjs", "a server below level 6 is reported as such", needsLevel8},
+	{"node/test/typed.test.mjs", "adds a delayed job on a server without ONCE", needsLevel8},
+	{"node/test/typed.test.mjs", "rejects unique on an old server", needsLevel8},
+	{"python/tests/test_errors.py", "test_replies_of_older_servers_are_recognized", needsLevel8},
+	{"python/tests/test_typed.py", "test_delayed_job_is_added_on_a_server_without_once", needsLevel8},
+	{"python/tests/test_typed.py", "test_unique_needs_a_current_server", needsLevel8},
+	{"node/test/link.test.mjs", "${name} does not affect the next connection", sendsInfo},
+	{"python/tests/test_connections.py", "test_deadline_includes_the_wait_for_a_connection", sendsInfo},
 }
+
+const (
+	needsLevel8 = "the packages need level 8"
+	sendsInfo   = "the packages first send INFO, which the test's mock does not expect"
+)
 
 // skipAnnouncedBreaks disables those tests in the release's directory clients.
 func skipAnnouncedBreaks(t *testing.T, clients string) {
 	for _, b := range announcedBreaks {
 		enabled, disabled := "test('"+b.test+"',", "test.skip('"+b.test+"',"
+		if strings.Contains(b.test, "${") {
+			enabled, disabled = "test(`"+b.test+"`,", "test.skip(`"+b.test+"`,"
+		}
 		if filepath.Ext(b.file) == ".py" {
 			enabled, disabled = "def "+b.test+"(", "def skipped_"+b.test+"("
 		}
@@ -131,6 +147,9 @@ func TestScenariosOfTheLastRelease(t *testing.T) {
 	}
 	mustRun(t, dir+"/clients/node", "npm", "run", "build")
 	skipAnnouncedBreaks(t, dir+"/clients")
+	// The release's own programs also use what its docs do not show.
+	must.OK(t, os.RemoveAll(filepath.Join(dir, "integration/workers", releasedPrograms)))
+	must.OK(t, os.CopyFS(filepath.Join(dir, "integration/workers", releasedPrograms), os.DirFS(releasedPrograms)))
 	main := dir + "/cmd/millrace"
 	for _, file := range must.Get(filepath.Glob(main + "/*.go"))(t) {
 		must.OK(t, os.Remove(file))

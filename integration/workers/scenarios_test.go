@@ -58,14 +58,11 @@ const failovers = 4 // the last of the scenarios above
 func TestWorkerScenarios(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "the workers are other processes")
 	t.Parallel()
-	runScenarios(t, append(drivers, goLibrary), slices.Concat(scenarios, faultScenarios, jobScenarios, answerScenarios))
+	runScenarios(t, append(drivers, goLibrary), slices.Concat(scenarios, faultScenarios, jobScenarios, answerScenarios, serverScenarios))
 }
 
 func runScenarios(t *testing.T, drivers []driver, scenarios []scenario) {
-	runScenariosOn(t, node.Standalone(t, "--partitions", "2"), drivers, scenarios)
-}
-
-func runScenariosOn(t *testing.T, addr string, drivers []driver, scenarios []scenario) {
+	addr := node.Standalone(t, "--partitions", "2")
 	for i, s := range scenarios {
 		for j, d := range drivers {
 			if s.packagesOnly && !d.isPackage() || s.notInGo != "" && d.isGo() {
@@ -377,7 +374,7 @@ func logInWith(q *queue, role, rules string) {
 	q.settings.URL = "redis://" + user + ":password@" + q.addr
 }
 
-// The rights in the manual of 0.5.0, which must remain sufficient.
+// The fewest rights that the manual of 0.8.0 names, which must remain sufficient.
 const (
 	releasedGo       = "~jobs ~{jobs}.dead +@stream +@transaction +@connection -@dangerous"
 	releasedProducer = "~jobs +xadd +xq.schedule +xq.cancel"

@@ -3,6 +3,7 @@ import { codeOf, ConnectionError, isFatal, textOf } from './errors.js'
 import { type Endpoint, Link, onlyReply, type Ticket } from './link.js'
 import { check, checkKeys, checkName } from './options.js'
 import { type Command, encode, ErrorReply } from './resp.js'
+import { checkServer } from './server.js'
 
 export interface SentinelOptions {
   /** The server's `sentinel-name`. Default: `mymaster`. */
@@ -36,6 +37,7 @@ export class Connection {
   readonly #master: string
   #link?: Link // the latest, which may be to a Sentinel
   #opening?: Promise<Link>
+  #checked = false // a feature level never decreases
   #closed = false
 
   constructor({ url = 'redis://127.0.0.1:6379', sentinel, tls }: ConnectionOptions) {
@@ -78,12 +80,7 @@ export class Connection {
     if (!replies.some(reply => reply instanceof ErrorReply && codeOf(reply) === 'MOVED')) {
       return replies
     }
-    try {
-      await (link.proxying ??= link.send(['MILLRACE', 'PROXY']))
-    } catch (error) {
-      link.destroy()
-      throw error instanceof ConnectionError ? new ConnectionError(error.message, false) : error
-    }
+    await prepare(link, link.proxying ??= link.send(['MILLRACE', 'PROXY']))
     return link.exchange(payload, commands, ticket)
   }
 
@@ -95,7 +92,12 @@ export class Connection {
   async #open(): Promise<Link> {
     await this.#link?.closed // it may still be receiving its last replies
     const master = this.#sentinels.length > 0 ? await this.#findMaster() : {}
-    return this.#dial({ ...this.#endpoint, ...master }, () => this.timeout)
+    const link = await this.#dial({ ...this.#endpoint, ...master }, () => this.timeout)
+    if (!this.#checked) {
+      await prepare(link, checkServer(link))
+      this.#checked = true
+    }
+    return link
   }
 
   async #dial(endpoint: Endpoint, timeout: () => number): Promise<Link> {
@@ -128,6 +130,16 @@ export class Connection {
     }
     const text = `no Sentinel returned the master "${this.#master}": ${[...new Set(errors.map(textOf))].join('; ')}`
     throw errors.every(isFatal) ? new Error(text) : new ConnectionError(text, false)
+  }
+}
+
+/** Awaits a step that precedes the caller's command. If it fails, that command was not sent. */
+async function prepare(link: Link, step: Promise<unknown>): Promise<void> {
+  try {
+    await step
+  } catch (error) {
+    link.destroy()
+    throw error instanceof ConnectionError ? new ConnectionError(error.message, false, { cause: error.cause }) : error
   }
 }
 

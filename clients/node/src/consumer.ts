@@ -4,7 +4,7 @@ import { hostname } from 'node:os'
 import { clearInterval, setInterval } from 'node:timers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Connection, type ConnectionOptions, TIMEOUT } from './connection.js'
-import { codeOf, isFatal, mayHaveRun, needingUpgrade, needsReconnect, retryOf, retryPause } from './errors.js'
+import { codeOf, isFatal, mayHaveRun, needsReconnect, retryOf, retryPause } from './errors.js'
 import { encodeLimited } from './fields.js'
 import type { Group } from './group.js'
 import { type Entry, type Job, Lease } from './job.js'
@@ -128,7 +128,7 @@ export class Consumer {
         if (needsReconnect(error)) {
           throw error
         }
-        rejected?.(needingUpgrade('a result', error))
+        rejected?.(error)
         return false
       }
     }
@@ -250,7 +250,7 @@ export class Consumer {
           sent = undefined
         } else {
           sent = lease.progress
-          this.#warn(`the progress of job ${lease.job.id} is not stored`, needingUpgrade('progress', error))
+          this.#warn(`the progress of job ${lease.job.id} is not stored`, error)
         }
         await pause(retryPause(failures++), signal)
       }

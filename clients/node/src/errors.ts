@@ -103,17 +103,9 @@ export function namingKey(error: unknown, key: string): unknown {
   return new Error(`${textOf(error)}: key "${key}" is not a stream; use another name`, { cause: error })
 }
 
-/** Reports whether the server, or the feature level of its cluster, lacks a command or an option. */
+/** Reports whether the server, or the feature level of its cluster, lacks an option. */
 export function isUnsupported(error: unknown): boolean {
-  return /^ERR .*(unknown command|syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))
-}
-
-/** Explains the error of a server that lacks a feature of a level. Returns any other error unchanged. */
-export function needingUpgrade(feature: string, error: unknown, level = 6): unknown {
-  if (!isUnsupported(error)) {
-    return error
-  }
-  return new Error(`${feature} needs Millrace 0.${level}, at feature level ${level}: ${textOf(error)}`, { cause: error })
+  return /^ERR .*(syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))
 }
 
 /** Throws the error, unless it means that the stream or the group does not exist. */

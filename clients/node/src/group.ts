@@ -1,5 +1,5 @@
 import type { Connection } from './connection.js'
-import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, needingUpgrade, textOf } from './errors.js'
+import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, textOf } from './errors.js'
 import type { Job, Lease } from './job.js'
 import { type Command, field } from './resp.js'
 import { type GroupSettings, groupWords, limitsThatDeleteKeys, retentionWords } from './settings.js'
@@ -54,7 +54,7 @@ export class Group {
       }
       await this.refresh(connection)
     } catch (error) {
-      if (this.#created && isFatal(error)) { // below feature level 5, the server checks no values in advance
+      if (this.#created && isFatal(error)) { // a conflict with COMPACTBY is not checked in advance
         const left = `group "${this.name}" of "${this.stream}" was created without its settings`
         throw new Error(`${textOf(error)}; ${left}: correct them, or delete the group`, { cause: error })
       }
@@ -99,11 +99,7 @@ export class Group {
         const dead = String(words[words.indexOf('DEADLETTER') + 2])
         error.message += `: the worker also needs write access to the dead-letter queue "${dead}"`
       }
-      if (words[0] !== 'GROUP' && this.#named.retention?.uniqueBy !== undefined) {
-        throw needingUpgrade('the option uniqueBy', error, 7)
-      }
-      const option = (['history', 'historyBytes'] as const).find(name => this.#named[name] !== undefined)
-      throw option ? needingUpgrade(`the option ${option}`, error) : error
+      throw error
     }
   }
 

@@ -1,9 +1,9 @@
 import { Caller } from './caller.js'
 import { Connection, type ConnectionOptions } from './connection.js'
-import { codeOf, ignoreMissing, isOutage, isUnsupported, namingKey, needingUpgrade, textOf, TimeoutError } from './errors.js'
+import { codeOf, ignoreMissing, isOutage, namingKey, textOf, TimeoutError } from './errors.js'
 import { Pace } from './pace.js'
 import { type Counts, isEntryId, JobFailedError, type JobStatus, parseCounts, parseStatus, rawResultOf } from './status.js'
-import { now, pause, within } from './time.js'
+import { pause, within } from './time.js'
 
 /** This many waits block on a connection of their own. The others poll on a shared one. */
 const BLOCKING = 4
@@ -12,7 +12,6 @@ const BLOCK = 2000
 const FIRST_POLL = 10
 const LONGEST_POLL = 500
 const POLLS_PER_MS = 5 // of all waits together
-const OLD_SERVER = 60_000 // how long ORNEW is not sent after the server has rejected it
 
 const ACTIVE = ['waiting', 'running', 'retrying']
 
@@ -24,7 +23,6 @@ export class Lookups {
   readonly #blocking: Connection[]
   readonly #free: Connection[]
   readonly #pace = new Pace()
-  #orNewAt = 0
   readonly #waits = new Set<AbortController>()
   /** The waits of each signal share one listener, because Node warns about more than ten. */
   readonly #signals = new Map<AbortSignal, { waits: Set<AbortController>, abort: () => void }>()
@@ -128,7 +126,7 @@ export class Lookups {
         id = job?.redrivenAs ?? (isKnown ? job?.id : null) ?? id
       } catch (error) {
         if (!isOutage(error) && codeOf(error) !== 'UNBLOCKED') {
-          throw needingUpgrade('result', namingKey(error, this.#stream))
+          throw namingKey(error, this.#stream)
         }
         note(textOf(error))
       }
@@ -153,29 +151,14 @@ export class Lookups {
   /** The name of a schedule can look like an entry ID, as 2030-12 does. */
   async #find(id: string): Promise<JobStatus | undefined> {
     if (!isEntryId(id)) {
-      return this.#askEarly(['NAME', id])
+      return this.#ask(['NAME', id, 'ORNEW'])
     }
-    const job = await this.#askEarly([id])
-    const named = job?.state === 'unknown' ? await this.#askEarly(['NAME', id]) : undefined
+    const job = await this.#ask([id, 'ORNEW'])
+    const named = job?.state === 'unknown' ? await this.#ask(['NAME', id, 'ORNEW']) : undefined
     return named && named.state !== 'unknown' ? named : job
   }
 
-  /** Is like `#ask`, but from Millrace 0.7 on, the stream suffices. */
-  async #askEarly(words: string[]): Promise<JobStatus | undefined> {
-    if (now() >= this.#orNewAt) {
-      try {
-        return await this.#ask([...words, 'ORNEW'])
-      } catch (error) {
-        if (!isUnsupported(error)) {
-          throw error
-        }
-        this.#orNewAt = now() + OLD_SERVER
-      }
-    }
-    return this.#ask(words)
-  }
-
-  /** Returns undefined until a worker has set up the group. */
+  /** Returns undefined if the stream is missing, or without ORNEW, until a worker has set up the group. */
   async #ask(words: string[], connection = this.caller.connection): Promise<JobStatus | undefined> {
     try {
       return parseStatus(await connection.send(['XQ.JOB', this.#stream, this.#group, ...words]))

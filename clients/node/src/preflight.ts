@@ -1,5 +1,5 @@
 import type { Caller } from './caller.js'
-import { ignoreMissing, isOutage, needingUpgrade, textOf, TimeoutError } from './errors.js'
+import { ignoreMissing, isOutage, textOf, TimeoutError } from './errors.js'
 import { ErrorReply, field } from './resp.js'
 import { parseSettings } from './status.js'
 import { now, within } from './time.js'
@@ -18,9 +18,6 @@ export interface Needs {
   priority?: number
   unique?: string
 }
-
-/** The Preflight of each Queue. It is not a member, which could conflict with one of a subclass. */
-export const preflights = new WeakMap<object, Preflight>()
 
 /** Checks that the server will honor the options of a typed job, and sets UNIQUEBY. */
 export class Preflight {
@@ -137,7 +134,7 @@ export class Preflight {
     try {
       await alter()
     } catch (error) {
-      ignoreMissing(needingUpgrade('the option unique', error, 7))
+      ignoreMissing(error)
       await this.#createStream(deadline)
       await alter()
     }

@@ -2,12 +2,12 @@ import { randomUUID } from 'node:crypto'
 import { Bulk } from './bulk.js'
 import { CALL_TIMEOUT, Caller } from './caller.js'
 import { Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
-import { isUnsupported, needingUpgrade, UnknownOutcomeError } from './errors.js'
+import { isUnsupported, UnknownOutcomeError } from './errors.js'
 import { encodeFields } from './fields.js'
 import type { Ticket } from './link.js'
 import { Lookups } from './lookups.js'
 import { check, checkDelay, checkDuration, checkFlag, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
-import { Preflight, preflights } from './preflight.js'
+import { Preflight } from './preflight.js'
 import type { Command } from './resp.js'
 import { runningJob } from './running.js'
 import { type Counts, isEntryId, type JobStatus } from './status.js'
@@ -71,12 +71,14 @@ interface NewJob {
 /** The IDMP producer of jobs with a deduplication ID. The Python package uses the same. */
 const SHARED_PRODUCER = 'jobs'
 
-/** For how long a server that has rejected ONCE or DEDUP is assumed to lack it, in milliseconds. */
-const LACKS_OPTION_FOR = 60_000
+/** For how long a server that has rejected DEDUP is assumed to lack it, in milliseconds. */
+const LACKS_DEDUP_FOR = 60_000
 
 /** Adds jobs to a stream or a topic, and follows them. It connects on first use. */
 export class Queue {
   readonly name: string
+  /** @internal For addTypedJob. */
+  readonly _preflight: Preflight
   readonly #connection: Connection
   readonly #caller: Caller
   readonly #lookups: Lookups
@@ -84,7 +86,6 @@ export class Queue {
   readonly #producer = randomUUID()
   readonly #calls = new Set<Promise<unknown>>()
   #added = 0
-  #lacksOnceUntil = 0
   #lacksDedupUntil = 0
   #closed?: Error
 
@@ -96,7 +97,7 @@ export class Queue {
     const group = checkName('group', options.group ?? 'workers')
     this.#lookups = new Lookups(name, group, options)
     this.#telemetry = Telemetry.ifEnabled(options.telemetry, name)
-    preflights.set(this, new Preflight(this.#lookups.caller, group, start => this.#track(start)))
+    this._preflight = new Preflight(this.#lookups.caller, group, start => this.#track(start))
   }
 
   /**
@@ -130,9 +131,7 @@ export class Queue {
 
   /** Returns the status of a job, by the ID or name that `add` has returned. */
   job(id: string): Promise<JobStatus> {
-    return this.#track(() => this.#lookups.job(checkName('id', id)).catch((error: unknown) => {
-      throw needingUpgrade('job', error)
-    }))
+    return this.#track(() => this.#lookups.job(checkName('id', id)))
   }
 
   /**
@@ -165,9 +164,7 @@ export class Queue {
    * may already have run in part. Its handler's signal is aborted at the next heartbeat.
    */
   abort(id: string): Promise<boolean> {
-    return this.#track(() => this.#abort(checkName('id', id)).catch((error: unknown) => {
-      throw needingUpgrade('abort', error)
-    }))
+    return this.#track(() => this.#abort(checkName('id', id)))
   }
 
   /** Waits for the calls in progress, rejects the waits of `result`, and closes the connections. */
@@ -213,7 +210,7 @@ export class Queue {
         throw error
       }
     }
-    this.#lacksDedupUntil = now() + LACKS_OPTION_FOR
+    this.#lacksDedupUntil = now() + LACKS_DEDUP_FOR
     return this.#addWithoutDedup(job, Math.max(Math.ceil(began + timeout - now()), 1))
   }
 
@@ -237,23 +234,9 @@ export class Queue {
   async #addDelayed(name: string, once: boolean, delay: number, entry: Command, timeout: number): Promise<string> {
     const what = `delayed job "${name}"`
     const due = now() + delay
-    const schedule = (condition: string, ticket: Ticket) => (
-      this.#connection.send(['XQ.SCHEDULE', this.name, name, condition, 'IN', timeLeft(due, delay), '*', ...entry], ticket)
+    const send = (ticket: Ticket) => (
+      this.#connection.send(['XQ.SCHEDULE', this.name, name, once ? 'ONCE' : 'NX', 'IN', timeLeft(due, delay), '*', ...entry], ticket)
     )
-    const send = async (ticket: Ticket) => {
-      if (once && now() >= this.#lacksOnceUntil) {
-        try {
-          return await schedule('ONCE', ticket)
-        } catch (error) {
-          if (!isUnsupported(error)) {
-            throw error
-          }
-          ticket.sent = false
-          this.#lacksOnceUntil = now() + LACKS_OPTION_FOR
-        }
-      }
-      return schedule('NX', ticket)
-    }
     const { reply, repeated } = await this.#caller.call({ what, timeout, send, resendBefore: () => due })
     if (reply === 1 && repeated && now() >= due) {
       throw this.#caller.unknown(what, 'a retry ended after the due time, so the job may run twice')

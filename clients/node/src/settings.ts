@@ -57,7 +57,7 @@ export interface Retention {
   refuse?: number
   /** Rejects new jobs with FULL while the stream has this size. */
   refuseBytes?: number
-  /** Adds no job while another with the same value in this field waits. Needs Millrace 0.7. */
+  /** Adds no job while another with the same value in this field waits. */
   uniqueBy?: string
 }
 

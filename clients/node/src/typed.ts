@@ -4,7 +4,6 @@ import { PermanentError, textOf, toError } from './errors.js'
 import { type Job, parseHooks } from './job.js'
 import { parseExact, stringifyExact } from './json.js'
 import { check, checkDelay, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
-import { preflights } from './preflight.js'
 import type { AddOptions, Queue, ResultOptions } from './queue.js'
 import { JobFailedError, type JobStatus } from './status.js'
 import { now } from './time.js'
@@ -57,13 +56,9 @@ export async function addTypedJob(queue: Queue, type: string, data: unknown, opt
   if (key === undefined && unique === undefined && priority === undefined) {
     return queue.add(fields, addOptions)
   }
-  const preflight = preflights.get(queue)
-  if (!preflight) {
-    throw new TypeError('key, unique and priority need an instance of Queue or of a subclass')
-  }
   const timeout = checkTimeout(options.timeout ?? CALL_TIMEOUT)
   const deadline = now() + timeout
-  const keyField = await preflight.run({ key, unique, priority }, timeout)
+  const keyField = await queue._preflight.run({ key, unique, priority }, timeout)
   const left = Math.max(Math.ceil(deadline - now()), 1)
   return queue.add(key === undefined ? fields : { ...fields, [keyField]: key }, { ...addOptions, timeout: left })
 }

@@ -154,15 +154,6 @@ describe('results', concurrently, () => {
     await assert.rejects(queue.result('2030-12'), { name: 'JobFailedError', message: /option history/ })
   })
 
-  test('a server below level 6 is reported as such', async t => {
-    const reasons = ['requires Millrace 0.6.0 on all nodes', 'is not available yet', 'becomes available in 5m']
-    const replies = ["-ERR unknown command 'XQ.ABORT'", ...reasons.map(reason => `-ERR XQ.ABORT ${reason}`)]
-    const queue = openQueue(t, 'old', { url: await startProxy(t, server, replies.map(reply => ({ command: 'XQ.ABORT', reply }))) })
-    for (const reply of replies) {
-      await assert.rejects(queue.abort('1-0'), /abort needs Millrace 0\.6/, reply)
-    }
-  })
-
   test('a wait follows a redrive', async t => {
     const queue = openQueue(t, 'redriven')
     const id = await queue.add({ n: 1 })

@@ -37,14 +37,16 @@ for (const [name, reply, message] of [
 ]) {
   test(`${name} does not affect the next connection`, async t => {
     const replies = [reply, '+PONG\r\n+surplus\r\n']
-    const connection = await connectTo(t, client => client.once('data', () => client.end(replies.shift())))
+    const connection = await connectTo(t, client => client.on('data', request => (
+      request.includes('INFO') ? client.write('-NOPERM denied\r\n') : client.end(replies.shift())
+    )))
     await assert.rejects(connection.send(['PING']), { message, sent: true })
     assert.equal(await connection.send(['PING']), 'PONG')
   })
 }
 
 test('further commands do not hide a frozen node', { timeout: 60_000 }, async t => {
-  const connection = await connectTo(t, () => {})
+  const connection = await connectTo(t, client => client.once('data', () => client.write('-NOPERM denied\r\n'))) // to INFO
   connection.timeout = 100
   const timer = setInterval(() => connection.send(['PING']).catch(() => {}), 5)
   t.after(() => clearInterval(timer))

@@ -174,19 +174,6 @@ describe('addTypedJob', concurrently, () => {
     assert.equal((await queue.counts()).scheduled, 1)
   })
 
-  test('adds a delayed job on a server without ONCE', async t => {
-    const url = await startProxy(t, server, [{ command: 'ONCE', reply: '-ERR syntax error' }])
-    const queue = openQueue(t, 'without-once', { url })
-    await addTypedJob(queue, 'mail', 1, { delay: history })
-    assert.equal((await queue.counts()).scheduled, 1)
-  })
-
-  test('rejects unique on an old server', async t => {
-    const url = await startProxy(t, server, [{ command: 'XQ.ALTER', reply: '-ERR syntax error' }])
-    await assert.rejects(addTypedJob(openQueue(t, 'old', { url }), 'mail', 1, { unique: 'u' }), /needs Millrace 0.7/)
-    assert.equal(await send('EXISTS', 'old'), 0)
-  })
-
   test('calls the add of a subclass, until the queue is closed', async () => {
     class Tagged extends Queue {
       add(fields, options) {

@@ -14,6 +14,7 @@ from fixtures import Case, certificate, db, hang_up, key, tls_port, until, url
 import millrace
 
 TLS = f"{tls_port}?ssl_ca_certs={certificate}&ssl_certfile={certificate}&ssl_keyfile={key}"
+ENTRY_ID = re.compile(rb"\$\d+\r\n\d+-")
 
 
 class ConnectionTest(Case):
@@ -59,7 +60,7 @@ class ConnectionTest(Case):
     async def test_deadline_includes_the_wait_for_a_connection(self):
         """32 adds hold all connections."""
         resume = threading.Event()
-        proxy = self.proxy(on_reply=lambda chunk: chunk if chunk[:1] != b"$" or resume.wait() else None)
+        proxy = self.proxy(on_reply=lambda chunk: chunk if not ENTRY_ID.match(chunk) or resume.wait() else None)
         queue = self.open(url=f"{proxy.url}?socket_timeout=600")
         holders = asyncio.gather(*(queue.add({"n": n}, timeout=600) for n in range(32)))
         await until(lambda: db.xlen(self.name) == 32)
@@ -71,7 +72,7 @@ class ConnectionTest(Case):
 
     async def test_add_is_not_repeated_once_its_id_is_displaced(self):
         def lose_first_id(chunk):
-            if not lost.is_set() and re.match(rb"\$\d+\r\n\d+-", chunk):
+            if not lost.is_set() and ENTRY_ID.match(chunk):
                 lost.set()
                 return b""
             return chunk

@@ -32,10 +32,10 @@ class ErrorCodes(unittest.TestCase):
 
     def test_replies_of_older_servers_are_recognized(self):
         for text, want in {
-            "unknown command 'XQ.JOB', with args beginning with: ": True,
             "syntax error": True,
-            "XQ.ACK requires Millrace 0.6.0 on all nodes, but n1:1 runs 0.5.0": True,
-            "XQ.ACK becomes available within an hour; to enable it now, run millrace cluster upgrade": True,
+            "XQ.SCHEDULE DEDUP requires Millrace 0.9.0 on all nodes, but n1:1 runs 0.8.0": True,
+            "XQ.SCHEDULE DEDUP is not available yet: the cluster has just been upgraded, try again shortly": True,
+            "XQ.SCHEDULE DEDUP becomes available within an hour; to enable it now, run millrace cluster upgrade": True,
             "no such key": False,
         }.items():
             self.assertEqual(is_unsupported(redis.ResponseError(text)), want, text)

@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import Mapping
 from typing import Any
 
-import redis
 from fixtures import Case, db, url
 
 import millrace
@@ -166,21 +165,8 @@ class AddTest(Case):
         counts = await self.queue.counts()
         self.assertEqual((counts.scheduled, counts.waiting), (1, 1))
 
-    async def test_delayed_job_is_added_on_a_server_without_once(self) -> None:
-        proxy = self.proxy(on_request=lambda request: request.replace(b"ONCE", b"NONE"))
-        await add_typed_job_async(self.open(url=proxy.url), "mail", 1, delay=3600)
-        self.assertEqual((await self.queue.counts()).scheduled, 1)
-
-    async def test_unique_needs_a_current_server(self) -> None:
-        proxy = self.proxy(on_request=lambda request: request.replace(b"UNIQUEBY", b"UNKNOWN_"))
-        with self.assertRaisesRegex(redis.ResponseError, "needs Millrace 0.7"):
-            await add_typed_job_async(self.open(url=proxy.url), "mail", 1, unique="u")
-        self.assertEqual(db.exists(self.name), 0)
-
     async def test_methods_of_a_subclass_are_called(self) -> None:
         class Tagged(millrace.Queue):
-            __hash__ = None
-
             def add(self, fields: Mapping[str, object], **options: Any) -> str:
                 return super().add({**fields, "tenant": "a"}, **options)
 

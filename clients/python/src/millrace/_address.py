@@ -51,6 +51,7 @@ class Address:
             check(os.access(given[name], os.R_OK), name, "a readable file", given[name])
         self._sentinel = sentinel
         self.max_silence: float = self._options["socket_timeout"]
+        self.is_checked = False  # by check_server; a feature level never decreases
 
     def connect(self, deadline: float) -> Any:
         """Blocks, and returns a connection of redis-py. Each call resolves the address again."""

@@ -7,7 +7,7 @@ import redis
 
 
 class SettingsError(redis.RedisError):
-    """No retry can connect with these TLS or Sentinel settings."""
+    """No retry can connect to a supported server with this URL, or these TLS or Sentinel settings."""
 
 
 class NotSent(redis.ConnectionError):
@@ -26,7 +26,7 @@ _CODES = {
     "ReadOnlyError": "READONLY",
 }
 
-_UNSUPPORTED = re.compile(r"^unknown command|^syntax error|requires Millrace \S+ on all|run millrace cluster upgrade")
+_UNSUPPORTED = re.compile(r"^syntax error|requires Millrace|is not available yet|becomes available")
 
 # OpenSSL's reasons for a rejected certificate or handshake. Others, such as an early EOF, are outages.
 _TLS_REJECTION = re.compile(r"\[(SSL|X509).*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE|_VERSION|KEY_VALUES|PEM lib)")
@@ -72,13 +72,8 @@ def is_missing(error: BaseException) -> bool:
 
 
 def is_unsupported(error: BaseException) -> bool:
-    """The server, or the feature level of its cluster, lacks a command or an option."""
+    """The server, or the feature level of its cluster, lacks an option."""
     return isinstance(error, redis.ResponseError) and _UNSUPPORTED.search(str(error)) is not None
-
-
-def needs_upgrade(feature: str, version: str = "0.6") -> redis.ResponseError:
-    advice = "upgrade all nodes, and run millrace cluster upgrade"
-    return redis.ResponseError(f"{feature} needs Millrace {version}: {advice}")
 
 
 def backoff() -> Iterator[float]:

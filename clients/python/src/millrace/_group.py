@@ -11,7 +11,7 @@ from collections.abc import Container, Sequence
 import redis
 
 from ._address import Address
-from ._errors import code, is_missing, is_transient, is_unsupported, name_key, needs_upgrade
+from ._errors import code, is_missing, is_transient, name_key
 from ._job import Job, check_name, decode
 from ._link import Link
 from ._resp import Command, checked, pairs
@@ -47,7 +47,6 @@ class Group:
         self._has_priorities = False
         self.ack_wait = 0.0
         self.max_attempts = 0
-        self.has_job_records = False  # from feature level 6 on
         self.has_history = False
         self.order_by: str | None = None
         self.sequential = False  # all jobs are in one order
@@ -79,7 +78,7 @@ class Group:
                 await self._alter_stream()
         except redis.ResponseError as error:
             name_key(error, self._stream)
-            if created and not is_transient(error):  # below feature level 5, the server checks no values in advance
+            if created and not is_transient(error):  # a conflict with COMPACTBY is not checked in advance
                 left = f"group {self._name!r} of {self._stream!r} was created without its settings"
                 error.args = (f"{error}; {left}: correct them, or delete the group",)
             raise
@@ -108,19 +107,12 @@ class Group:
                 self._stream,
                 ", ".join(skipped),
             )
-        try:
-            await self._reads.call(["XQ.ALTER", self._stream, *options])
-        except redis.ResponseError as error:
-            if "UNIQUEBY" in self._settings.retention and is_unsupported(error):
-                raise needs_upgrade("the option unique_by", "0.7") from error
-            raise
+        await self._reads.call(["XQ.ALTER", self._stream, *options])
 
     async def _alter(self, group: str, options: Command) -> None:
         try:
             await self._reads.call(["XQ.ALTER", self._stream, "GROUP", group, *options])
         except redis.ResponseError as error:
-            if self._settings.newest and is_unsupported(error):
-                raise needs_upgrade(f"the option {self._settings.newest}") from error
             if "PERSHARD" in str(error):
                 error.args = (f"{error}; the worker's option for PERSHARD is per_shard",)
             if code(error) == "NOPERM" and "DEADLETTER" in options and str(error).endswith("key"):
@@ -148,7 +140,6 @@ class Group:
         self._has_priorities = settings.get(b"PRIORITYBY", [b""])[0] == b"priority"
         self.max_attempts = int(settings.get(b"DEADLETTER", [0])[0])
         self.has_history = b"HISTORY" in settings
-        self.has_job_records = b"history-jobs" in info
         if b"DEADLETTER" in settings:
             self._dead_letter = decode(settings[b"DEADLETTER"][1])
         return not info[b"deliveries"] and not info[b"pending"]

@@ -11,7 +11,7 @@ from collections import Counter
 
 import redis
 
-from ._errors import code, is_unsupported
+from ._errors import code
 from ._gate import gate
 from ._group import Group
 from ._lanes import Lane, Lanes
@@ -119,12 +119,12 @@ class Isolation:
     async def _find_suspects(self, leases: list[Lease]) -> set[Lease]:
         unexplained = [lease for lease in leases if not self._results.follows_own_failure(lease.job)]
         last = [lease for lease in unexplained if 2 <= self._group.max_attempts <= lease.job.attempt]
-        if not last or not self._group.has_job_records or time.monotonic() < self._may_ask_at:
+        if not last or time.monotonic() < self._may_ask_at:
             return set(last)
         try:
             errors = await self._group.last_errors([lease.job.id for lease in last])
         except redis.RedisError as error:
-            if code(error) == "NOPERM" or is_unsupported(error):
+            if code(error) == "NOPERM":
                 self._may_ask_at = time.monotonic() + ASK_AGAIN_AFTER
             return set(last)
         return {lease for lease, text in zip(last, errors, strict=True) if text is None or text.startswith(_UNREPORTED)}

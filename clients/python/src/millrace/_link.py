@@ -7,6 +7,7 @@ import os
 import threading
 import time
 from collections.abc import Coroutine, Sequence
+from functools import partial
 from typing import Any, TypeVar
 
 import redis
@@ -15,6 +16,7 @@ from ._address import Address
 from ._connection import BlockingConnection, Connection
 from ._errors import NotSent, SettingsError, code, is_transient, tls_rejection
 from ._resp import Command, checked
+from ._server import check_server
 from ._slots import TaskSlots, ThreadSlots
 
 T = TypeVar("T")
@@ -39,7 +41,10 @@ class Link:
         if not await slots.acquire(deadline):
             raise NotSent("timed out waiting for a free connection")
         try:
-            return await self._exchange(self._take_usable() or await self._connect(deadline), commands, deadline)
+            if not self._address.is_checked:
+                await check_server(partial(self._exchange, deadline=deadline))
+                self._address.is_checked = True
+            return await self._exchange(commands, deadline)
         except redis.ConnectionError as error:
             if cause := tls_rejection(error):  # in TLS 1.3, this can follow the handshake
                 raise SettingsError(f"TLS failed; check the port and the certificates: {cause}") from error
@@ -76,7 +81,8 @@ class Link:
             connection.close()
         return connection
 
-    async def _exchange(self, connection: Connection, commands: Sequence[Command], deadline: float) -> list[Any]:
+    async def _exchange(self, commands: Sequence[Command], deadline: float) -> list[Any]:
+        connection = self._take_usable() or await self._connect(deadline)
         is_healthy = False
         self._busy.add(connection)
         try:

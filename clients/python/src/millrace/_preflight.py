@@ -2,14 +2,12 @@
 
 import contextlib
 import time
-import weakref
 from collections.abc import Container
-from dataclasses import dataclass, field
 from typing import Any
 
 import redis
 
-from ._errors import is_missing, is_transient, is_unsupported, needs_upgrade
+from ._errors import is_missing, is_transient
 from ._job import decode
 from ._resp import pairs
 from ._sender import Sender
@@ -25,17 +23,6 @@ _RESERVED = {"type", "data", "unique", "priority"}  # these fields of a typed jo
 _Info = dict[bytes, Any]
 
 
-@dataclass
-class _Cache:
-    info: _Info = field(default_factory=dict)
-    info_expires: float = 0.0
-    unique_expires: float = 0.0
-
-
-# The cache of each queue. It is not an attribute, which could conflict with one of a subclass.
-_caches: weakref.WeakKeyDictionary[Sender, _Cache] = weakref.WeakKeyDictionary()
-
-
 def _groups(info: _Info) -> list[_Info]:
     return [pairs(group) for group in info.get(b"groups", [])]
 
@@ -49,17 +36,18 @@ def _find_setting(info: _Info, names: Container[bytes]) -> str | None:
 
 
 class Preflight:
-    """The checks of one add."""
+    """The checks of one queue, which caches their answers."""
 
-    def __init__(self, sender: Sender, group: str, deadline: float) -> None:
+    def __init__(self, sender: Sender, group: str) -> None:
         self._sender = sender
         self._group = group
-        self._deadline = deadline
-        self._cache = _caches.setdefault(sender, _Cache())
+        self._info: _Info = {}
+        self._info_expires = 0.0
+        self._unique_expires = 0.0
 
-    async def check_key(self) -> str:
+    async def check_key(self, deadline: float) -> str:
         """Returns the field by which the queue orders keys."""
-        info = await self._cached_info()
+        info = await self._cached_info(deadline)
         name = decode(info[b"key"]) if info.get(b"shards") else "key"
         if name == "" or name in _RESERVED:
             layout = f"has the KEY {name}" if name else "has no KEY"
@@ -67,23 +55,23 @@ class Preflight:
         self._check_sort(info, "key", f"ORDERBY {name}")
         return name
 
-    async def check_priority(self) -> None:
-        self._check_sort(await self._cached_info(), "priority", "PRIORITYBY priority")
+    async def check_priority(self, deadline: float) -> None:
+        self._check_sort(await self._cached_info(deadline), "priority", "PRIORITYBY priority")
 
-    async def ensure_unique(self) -> None:
-        if time.monotonic() < self._cache.unique_expires:
+    async def ensure_unique(self, deadline: float) -> None:
+        if time.monotonic() < self._unique_expires:
             return
-        info = await self._describe("XQ.INFO", self._deadline)
+        info = await self._describe("XQ.INFO", deadline)
         if info.get(b"shards"):
             raise self._unsupported("unique", "it is a sharded topic; use a stream")
         for group in _groups(info):
             self._check_filters(group)
         index = _find_setting(info, _INDEXES)
         if index is None:
-            await self._set_unique()
+            await self._set_unique(deadline)
         elif index != "UNIQUEBY unique":
             raise self._unsupported("unique", f"the stream has {index}, and can have only one index")
-        self._cache.unique_expires = time.monotonic() + CACHED_FOR
+        self._unique_expires = time.monotonic() + CACHED_FOR
 
     def _check_sort(self, info: _Info, option: str, needed: str) -> None:
         """A group without consumers may be about to get its settings from the first worker."""
@@ -101,19 +89,19 @@ class Preflight:
                 reason = f"group {decode(group[b'name'])!r} filters on the field {decode(arguments[0])}"
                 raise self._unsupported("unique", f"{reason}, which turns off UNIQUEBY")
 
-    async def _cached_info(self) -> _Info:
-        if time.monotonic() >= self._cache.info_expires:
-            self._cache.info = await self._available_info()
-            self._cache.info_expires = time.monotonic() + CACHED_FOR
-        return self._cache.info
+    async def _cached_info(self, deadline: float) -> _Info:
+        if time.monotonic() >= self._info_expires:
+            self._info = await self._available_info(deadline)
+            self._info_expires = time.monotonic() + CACHED_FOR
+        return self._info
 
-    async def _available_info(self) -> _Info:
+    async def _available_info(self, deadline: float) -> _Info:
         """XQ.LAYOUT has the fields of XQ.INFO that describe a topic. If both are rejected, nothing is checked."""
         now = time.monotonic()
         with contextlib.suppress(redis.RedisError):
-            return await self._describe("XQ.INFO", now + min((self._deadline - now) / 2, INFO_TIMEOUT))
+            return await self._describe("XQ.INFO", now + min((deadline - now) / 2, INFO_TIMEOUT))
         try:
-            return await self._describe("XQ.LAYOUT", self._deadline)
+            return await self._describe("XQ.LAYOUT", deadline)
         except redis.ResponseError as error:
             if is_transient(error):
                 raise
@@ -127,25 +115,23 @@ class Preflight:
                 raise
             return {}
 
-    async def _set_unique(self) -> None:
+    async def _set_unique(self, deadline: float) -> None:
         alter = ["XQ.ALTER", "UNIQUEBY", "unique"]
         try:
-            await self._call(self._deadline, *alter)
+            await self._call(deadline, *alter)
         except redis.ResponseError as error:
-            if is_unsupported(error):
-                raise needs_upgrade("the option unique", "0.7") from error
             if not is_missing(error):
                 raise
-            await self._create_stream()
-            await self._call(self._deadline, *alter)
+            await self._create_stream(deadline)
+            await self._call(deadline, *alter)
 
-    async def _create_stream(self) -> None:
+    async def _create_stream(self, deadline: float) -> None:
         """XQ.SET would create the stream too, but remove the retention that a worker has just set.
 
         The server accepts the ID 0-1 only if the stream has never had an entry, so MAXLEN 0 deletes no job.
         """
         try:
-            await self._call(self._deadline, "XADD", "MAXLEN", "0", "0-1", "type", "")
+            await self._call(deadline, "XADD", "MAXLEN", "0", "0-1", "type", "")
         except redis.ResponseError as error:
             if "equal or smaller" not in str(error):
                 raise

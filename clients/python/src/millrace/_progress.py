@@ -6,7 +6,6 @@ import logging
 
 import redis
 
-from ._errors import is_unsupported, needs_upgrade
 from ._group import Group
 from ._handler import Runner
 from ._job import Job
@@ -63,7 +62,7 @@ class Progress:
                 await self._group.set_progress({job.id: text for job, text in self._in_flight.items()})
         except redis.RedisError as error:
             if not is_outage(error):
-                self._warn(needs_upgrade("job.progress") if is_unsupported(error) else error)
+                self._warn(error)
                 return
             for job, text in self._in_flight.items():
                 self._latest.setdefault(job, text)

@@ -14,9 +14,10 @@ import redis
 
 from ._address import DEFAULT_URL, Address, Sentinel
 from ._bulk import Bulk, Fields
-from ._errors import is_unsupported, needs_upgrade
+from ._errors import is_unsupported
 from ._job import Duration, check, check_name, check_timeout, decode, delay_milliseconds, encode_fields, milliseconds
 from ._link import BlockingLink, Link, run_blocking
+from ._preflight import Preflight
 from ._resp import Command
 from ._running import running_job
 from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeError
@@ -24,7 +25,7 @@ from ._slots import UNLIMITED
 from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
 from ._telemetry import load_telemetry, sending, with_trace
 
-LACKS_OPTION_FOR = 60.0  # seconds for which a server that has rejected ONCE or DEDUP is assumed to lack it
+LACKS_DEDUP_FOR = 60.0  # seconds for which a server that has rejected DEDUP is assumed to lack it
 
 _once = ContextVar("once", default=False)
 
@@ -33,7 +34,7 @@ _once = ContextVar("once", default=False)
 def adding_once() -> Iterator[None]:
     """Makes the ID of a delayed job name no other job while the server knows this one.
 
-    It is not a keyword of add, because the subclasses of released programs would reject one.
+    It is not a keyword of add: add_typed_job calls the add of a subclass, which would reject one.
     """
     token = _once.set(True)
     try:
@@ -83,11 +84,11 @@ class AsyncQueue:
         self._sender = Sender(name, self._link)
         waits = self._link_class(address, WAIT_CONNECTIONS)
         self._statuses = Statuses(self._sender, check_name("group", group), waits)
+        self._preflight = Preflight(self._sender, group)
         self._telemetry = load_telemetry(telemetry, name)
         self._producer = uuid.uuid4().hex
         self._adds_begun = 0
         self._adds_ended = 0
-        self._lacks_once_until = -math.inf
         self._lacks_dedup_until = -math.inf
 
     async def add(
@@ -136,7 +137,7 @@ class AsyncQueue:
 
     async def job(self, id: str) -> JobStatus:
         """See Queue.job."""
-        return await self._statuses.job(check_name("id", id), "job")
+        return await self._statuses.job(check_name("id", id))
 
     async def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
         """See Queue.result."""
@@ -157,9 +158,9 @@ class AsyncQueue:
             return True
         if await self.cancel(id):
             return True
-        job = await self._statuses.job(id, "abort")
+        job = await self._statuses.job(id)
         while job.redriven_as is not None:
-            job = await self._statuses.job(job.redriven_as, "abort")
+            job = await self._statuses.job(job.redriven_as)
         if job.id is not None and job.state == "waiting" and job.revision is None:  # XQ.ABORT may find no queue yet
             return await self._remove("XQ.ABORT", job.id) or await self._remove("XDEL", job.id)
         return job.id is not None and job.id != id and await self._remove("XQ.ABORT", job.id)
@@ -197,7 +198,7 @@ class AsyncQueue:
         except redis.ResponseError as error:
             if not is_unsupported(error):
                 raise
-            self._lacks_dedup_until = time.monotonic() + LACKS_OPTION_FOR
+            self._lacks_dedup_until = time.monotonic() + LACKS_DEDUP_FOR
             return False
         return True
 
@@ -207,30 +208,16 @@ class AsyncQueue:
         ONCE detects it while the server knows the job, so it is for names that programs do not reuse.
         """
 
-        async def send(limit: float) -> Any:
-            if once and time.monotonic() >= self._lacks_once_until:
-                try:
-                    return await self._schedule(name, ["ONCE"], due, entry, limit)
-                except redis.ResponseError as error:
-                    if not is_unsupported(error):
-                        raise
-                    self._lacks_once_until = time.monotonic() + LACKS_OPTION_FOR
-            return await self._schedule(name, ["NX"], due, entry, limit)
-
         async def safe_until(_: float) -> float:
             return due
 
+        send = partial(self._schedule, name, ["ONCE" if once else "NX"], due, entry)
         reply, repeated = await self._sender.write("XQ.SCHEDULE", send, deadline, safe_until)
         if reply == 1 and repeated and time.monotonic() >= due:
             raise UnknownOutcomeError(f"delayed job {name!r} may run twice: a retry ended after its due time")
 
     async def _remove(self, command: str, id: str) -> bool:
-        try:
-            reply, repeated = await self._write([command, self.name, id], time.monotonic() + DEFAULT_TIMEOUT)
-        except redis.ResponseError as error:
-            if command == "XQ.ABORT" and is_unsupported(error):
-                raise needs_upgrade("queue.abort") from error
-            raise
+        reply, repeated = await self._write([command, self.name, id], time.monotonic() + DEFAULT_TIMEOUT)
         removed = reply not in (0, [0])
         if repeated and not removed:
             raise UnknownOutcomeError(f"{id!r} may have been cancelled: a reply was lost, and it is no longer waiting")

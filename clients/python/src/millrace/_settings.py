@@ -22,7 +22,7 @@ class Retention:
     """At this many entries, add fails with FULL."""
     refuse_bytes: int | None = None
     unique_by: str | None = None
-    """Adds no job while another with the same value in this field waits. Needs Millrace 0.7."""
+    """Adds no job while another with the same value in this field waits."""
 
     def __post_init__(self) -> None:
         named = [name for name, value in vars(self).items() if value is not None]
@@ -131,8 +131,6 @@ class Settings:
     ) -> None:
         self.names_ack_wait = options["ack_wait"] is not None
         self.names_consumer_idle = options["consumer_idle"] is not None
-        # An option that needs feature level 6, if one is named.
-        self.newest = next((name for name in ("history", "history_bytes") if options[name] is not None), None)
         self._max_attempts = None if max_attempts is None else check_count("max_attempts", max_attempts)
         self._dead_letter = None if dead_letter is None else check_name("dead_letter", dead_letter)
         check(dead_letter is None or max_attempts is not None, "max_attempts", "set along with dead_letter", None)

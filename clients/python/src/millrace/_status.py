@@ -8,7 +8,7 @@ from typing import Any
 
 import redis
 
-from ._errors import backoff, is_missing, is_transient, is_unsupported, name_key, needs_upgrade
+from ._errors import backoff, is_missing, is_transient, name_key
 from ._job import PicklableError, decode
 from ._link import Link
 from ._pace import Pace
@@ -19,7 +19,6 @@ BLOCK_MS = 2000
 MAX_BLOCKED = 8  # further waits poll
 WAIT_CONNECTIONS = MAX_BLOCKED + 4
 CLOSE_CHECK = 0.25  # close can come from any thread or event loop, so waits poll for it
-OLD_SERVER = 60.0  # how long ORNEW is not sent after the server has rejected it
 
 _ACTIVE = {"waiting", "running", "retrying"}
 
@@ -123,12 +122,11 @@ class _Wait:
 class Statuses:
     def __init__(self, sender: Sender, group: str, waits: Link) -> None:
         self._sender = sender
-        self.group = group
+        self._group = group
         self._waits = waits
         self._lookup: Command = ["XQ.JOB", sender.stream, group]
         self._blocked: set[object] = set()
         self._pace = Pace()
-        self._or_new_at = 0.0
         self._closings = 0
 
     def close(self) -> None:
@@ -136,9 +134,9 @@ class Statuses:
         self._closings += 1
         self._waits.close()
 
-    async def job(self, id: str, caller: str) -> JobStatus:
+    async def job(self, id: str) -> JobStatus:
         try:
-            job = await self._find(id, caller, self._sender.read)
+            job = await self._find(id, self._sender.read)
         except redis.ResponseError as error:
             if _lacks_queue(error):
                 return JobStatus()
@@ -171,16 +169,16 @@ class Statuses:
     async def _observe(self, wait: _Wait) -> JobStatus:
         """Returns the status, unless the job has failed. It is unknown while there is no answer yet."""
         try:
-            job = await self._find(wait.id, "result", lambda command: self._waits.call(command, wait.deadline))
-            wait.record(job, self.group)
+            job = await self._find(wait.id, lambda command: self._waits.call(command, wait.deadline))
+            wait.record(job, self._group)
             while job.revision and job.state in _ACTIVE and len(self._blocked) < MAX_BLOCKED and self._continues(wait):
                 job = await self._block(wait.id, wait.deadline)
-                wait.record(job, self.group)
+                wait.record(job, self._group)
             return job
         except redis.RedisError as error:
             name_key(error, self._sender.stream)
             if _lacks_queue(error):
-                wait.record(JobStatus(), self.group)
+                wait.record(JobStatus(), self._group)
             elif not is_transient(error) and not str(error).startswith("UNBLOCKED"):
                 raise
             if time.monotonic() < wait.deadline:
@@ -188,13 +186,13 @@ class Statuses:
             return JobStatus()
 
     async def counts(self) -> Counts:
-        info = await self._info(self.group) or await self._info()
+        info = await self._info(self._group) or await self._info()
         if info is None:
             return Counts()
-        group = next((group for group in map(pairs, info[b"groups"]) if decode(group[b"name"]) == self.group), None)
+        group = next((group for group in map(pairs, info[b"groups"]) if decode(group[b"name"]) == self._group), None)
         if group is None:  # a worker creates it at the first entry
             return Counts(waiting=info[b"length"], scheduled=info[b"scheduled"])
-        parked = group.get(b"parked", 0)
+        parked = group[b"parked"]
         return Counts(
             waiting=group[b"lag"] + group[b"pending"] - group[b"in-flight"] - group[b"held"] - parked,
             running=group[b"in-flight"],
@@ -213,29 +211,17 @@ class Statuses:
                 return None
             raise
 
-    async def _find(self, id: str, caller: str, call: Callable[[Command], Awaitable[Any]]) -> JobStatus:
+    async def _find(self, id: str, call: Callable[[Command], Awaitable[Any]]) -> JobStatus:
         """The name of a schedule can look like an entry ID, as 2027-01 does."""
-        try:
-            job = await self._ask([id], call) if is_entry_id(id) else None
-            if job is not None and job.state != "unknown":
-                return job
-            named = await self._ask(["NAME", id], call)
-        except redis.ResponseError as error:
-            if is_unsupported(error):
-                raise needs_upgrade(f"queue.{caller}") from error
-            raise
+        job = await self._ask([id], call) if is_entry_id(id) else None
+        if job is not None and job.state != "unknown":
+            return job
+        named = await self._ask(["NAME", id], call)
         return job if job is not None and named.state == "unknown" else named
 
     async def _ask(self, words: Command, call: Callable[[Command], Awaitable[Any]]) -> JobStatus:
-        """From Millrace 0.7 on, the server also answers before a worker has set up the group."""
-        if time.monotonic() >= self._or_new_at:
-            try:
-                return _parse(await call([*self._lookup, *words, "ORNEW"]))
-            except redis.ResponseError as error:
-                if not is_unsupported(error):
-                    raise
-                self._or_new_at = time.monotonic() + OLD_SERVER
-        return _parse(await call([*self._lookup, *words]))
+        """With ORNEW, the server also answers before a worker has set up the group."""
+        return _parse(await call([*self._lookup, *words, "ORNEW"]))
 
     async def _block(self, id: str, deadline: float) -> JobStatus:
         token = object()

@@ -22,7 +22,6 @@ from ._job import (
     delay_milliseconds,
 )
 from ._link import run_blocking
-from ._preflight import Preflight
 from ._queue import AsyncQueue, Queue, adding_once
 from ._results import Dropped
 from ._sender import DEFAULT_TIMEOUT
@@ -117,8 +116,8 @@ def parse_typed_job(job: Job) -> TypedJob:
         typed = _decode_job(job.fields)
     except ValueError as error:
         raise PermanentError(f"job {job.id} is not a typed job: {error}") from None
-    # A plain job can have the same fields, so only this call identifies a typed job. A test's fake lacks the attribute.
-    if isinstance(conflict := getattr(job, "_sort_conflict", None), str):
+    # A plain job can have the same fields, so only this call identifies a typed job.
+    if conflict := job._sort_conflict:
         job._refused = True
         job.cancelled.set()
         raise ValueError(conflict)
@@ -199,13 +198,12 @@ def _needs_preflight(fields: dict[str, str]) -> bool:
 async def _preflight(queue: AsyncQueue, fields: dict[str, str], timeout: Duration) -> float:
     """Copies the key to the KEY field of a topic. Returns the rest of the timeout."""
     deadline = time.monotonic() + check_timeout(timeout)
-    preflight = Preflight(queue._sender, queue._statuses.group, deadline)
     if "key" in fields:
-        fields[await preflight.check_key()] = fields["key"]
+        fields[await queue._preflight.check_key(deadline)] = fields["key"]
     if "priority" in fields:
-        await preflight.check_priority()
+        await queue._preflight.check_priority(deadline)
     if "unique" in fields:
-        await preflight.ensure_unique()
+        await queue._preflight.ensure_unique(deadline)
     return max(deadline - time.monotonic(), 0.001)
 
 
