@@ -146,10 +146,17 @@ func readACLFile(path string) (string, error) {
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, maxACLFile+1))
-	if err == nil && len(text) > maxACLFile {
-		err = fmt.Errorf("%s is larger than 64 MB", path)
+	if err != nil {
+		return "", err
 	}
-	return string(textfile.Plain(text)), err
+	if len(text) > maxACLFile {
+		return "", fmt.Errorf("%s is larger than 64 MB", path)
+	}
+	text, err = textfile.Plain(text)
+	if err != nil {
+		return "", fmt.Errorf("%s %w", path, err)
+	}
+	return string(text), nil
 }
 
 // SaveACLFile implements ACL SAVE. It replaces the file atomically.

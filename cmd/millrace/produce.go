@@ -30,7 +30,7 @@ func newProduce() *cobra.Command {
 	flags := c.own.Flags
 	from := flags.String("from", "-", "input `file`, or - for standard input")
 	flags.Var(choiceFlag(&o.Input.Format, records.Formats), "format", strings.Join(records.Formats, ", ")+" (default: detected)")
-	flags.Var(choiceFlag(&o.Input.Encoding, records.Encodings), "encoding", strings.Join(records.Encodings, ", ")+" (default: UTF-8 or UTF-16)")
+	flags.Var(choiceFlag(&o.Input.Encoding, records.Encodings), "encoding", strings.Join(records.Encodings, ", ")+" (default: by byte-order mark, or UTF-8)")
 	flags.StringVar(&o.Input.Field, "field", "", "store each line in the field with this `name`")
 	flags.Var(delimiterFlag(&o.Input.Delimiter), "delimiter", "delimiter of a table (default: detected)")
 	flags.Var(choiceFlag(&o.Input.Quotes, records.Quotes), "quotes", "csv, or keep as text (default for TSV: quote whole cells)")

@@ -1,4 +1,11 @@
-// Package textfile normalizes text as editors save it: with a byte-order mark, in UTF-16, or with Windows or classic Mac line endings.
+// Package textfile converts text as editors save it to UTF-8: with a byte-order mark, in UTF-16 or
+// UTF-32, or with Windows or classic Mac line endings.
 //
-// Only Read does I/O. Imported by the packages that read settings, certificates, keys, passwords and request bodies.
+// Invariants:
+//
+//  1. Only a byte-order mark selects an encoding. None is guessed.
+//  2. Invalid input never becomes valid text.
+//
+// Only Read does I/O. Imported by the packages that read settings, certificates, keys, passwords,
+// request bodies and the input of millrace produce.
 package textfile

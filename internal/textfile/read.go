@@ -20,5 +20,12 @@ func Read(path string) ([]byte, error) {
 	if len(text) > maxSize {
 		return nil, fmt.Errorf("%s exceeds the limit of %d MiB: check that it is the right file", path, maxSize>>20)
 	}
-	return Plain(text), err
+	if err != nil {
+		return nil, err
+	}
+	text, err = Plain(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", path, err)
+	}
+	return text, nil
 }

@@ -7,10 +7,12 @@ import (
 	"io"
 	"strings"
 
+	"golang.org/x/text/encoding/charmap"
+
 	"github.com/millrace-io/millrace/internal/textfile"
 )
 
-// Encodings lists the values of Options.Encoding. UTF-16 is always detected, except with "binary".
+// Encodings lists the values of Options.Encoding. A byte-order mark overrides all but "binary".
 var Encodings = []string{"utf-8", "windows-1252", "binary"}
 
 const (
@@ -21,7 +23,6 @@ const (
 
 var (
 	errNotUTF8        = errors.New("the text is not UTF-8: pass --encoding windows-1252, or --encoding binary to keep its bytes")
-	errNotUTF16       = errors.New("the text is not valid UTF-16: it has half of a character")
 	errNotWindows1252 = errors.New("the text has a byte that windows-1252 does not define: convert it with iconv, or pass --encoding binary to keep its bytes")
 )
 
@@ -29,26 +30,26 @@ var (
 // is the error for a record that is not valid in the detected encoding; it is nil for binary input.
 func decode(from io.Reader, encoding string) (text io.Reader, invalid, _ error) {
 	in := bufio.NewReaderSize(&finalError{from: from}, bufferSize)
-	head := peekUntil(in, func(head string) bool { return len(head) > 2 || strings.Contains(head, "\n") })
-	text, invalid = in, errNotUTF8
-	switch order := textfile.UTF16Order([]byte(head)); {
+	head := peekUntil(in, func(head string) bool { return len(head) > 3 || strings.Contains(head, "\n") })
+	mark, err := textfile.MarkOf([]byte(head))
+	switch {
 	case encoding == "binary":
 		return in, nil, nil
 	case strings.HasPrefix(head, "PK\x03\x04"), strings.HasPrefix(head, "\xd0\xcf\x11\xe0"):
 		return nil, nil, errors.New("the input is a spreadsheet or a ZIP archive: save it as CSV")
 	case strings.HasPrefix(head, "\x1f\x8b"):
 		return nil, nil, errors.New("the input is compressed: pipe it through gunzip")
-	case strings.HasPrefix(head, byteOrderMark):
-		_, _ = in.Discard(len(byteOrderMark)) // it is buffered
-	case order != nil:
-		if order.Uint16([]byte(head)) == 0xfeff {
-			_, _ = in.Discard(2) // it is buffered
-		}
-		text, invalid = &decoder{in: in, next: nextUTF16(order)}, errNotUTF16
-	case encoding == "windows-1252":
-		text, invalid = &decoder{in: in, next: nextWindows1252}, errNotWindows1252
+	case err != nil:
+		return nil, nil, fmt.Errorf("the input %w, or pass --encoding binary to keep its bytes", err)
+	case mark.Name == "" && encoding == "windows-1252":
+		return textfile.NewReader(in, charmap.Windows1252), errNotWindows1252, nil
 	}
-	return text, invalid, nil
+	_, _ = in.Discard(len(mark.Bytes)) // it is buffered
+	if mark.Encoding == nil {
+		return in, errNotUTF8, nil
+	}
+	invalid = fmt.Errorf("the text is not valid %s: it has an incomplete or undefined character", mark.Name)
+	return textfile.NewReader(in, mark.Encoding), invalid, nil
 }
 
 // peekUntil returns the start of the input, once it is enough, has ended, or fills the buffer.

@@ -26,7 +26,11 @@ type reader struct {
 // Read parses the text of a file. variable looks up an environment variable. The returned error joins all errors in the file.
 func Read(path string, text []byte, variable func(name string) (string, bool)) ([]*Route, error) {
 	r := &reader{path: path, variable: variable, connections: map[string]*Connection{}}
-	document, err := onlyDocument(textfile.Plain(text))
+	text, err := textfile.Plain(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", path, err)
+	}
+	document, err := onlyDocument(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s", path, strings.TrimPrefix(strings.Join(strings.Fields(err.Error()), " "), "yaml: "))
 	}

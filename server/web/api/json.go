@@ -92,7 +92,11 @@ func onlyValue(body []byte) (json.RawMessage, error) {
 	if json.Valid(body) && utf8.Valid(body) { // the usual case needs no copy
 		return bytes.TrimSpace(body), nil
 	}
-	body = bytes.TrimSpace(textfile.Plain(body))
+	body, err := textfile.Plain(body)
+	if err != nil {
+		return nil, err
+	}
+	body = bytes.TrimSpace(body)
 	if len(body) == 0 {
 		return nil, nil
 	}
