@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/duration"
 )
 
 // parseTime parses the value of --at: a duration before now, a Unix time, an entry ID, or a time of day with an optional date and time
@@ -108,41 +109,13 @@ func isFuture(at, now time.Time) bool { return at.After(now.Add(time.Minute)) }
 
 const oneDay = 24 * time.Hour
 
-var (
-	durationPart  = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?(\pL+) ?`)
-	durationUnits = map[time.Duration]string{
-		time.Nanosecond: "ns", time.Microsecond: "us µs μs", time.Millisecond: "ms", time.Second: "s sec secs second seconds",
-		time.Minute: "m min mins minute minutes", time.Hour: "h hr hrs hour hours", oneDay: "d day days", 7 * oneDay: "w week weeks",
-	}
-)
-
-// parseAgo parses a duration such as 5m, -1d12h or "2 hours ago".
+// parseAgo parses a duration before now, such as 5m, -1d12h or "2 hours ago".
 func parseAgo(text string) (ago time.Duration, ok bool) {
-	if text == "0" || strings.EqualFold(text, "now") {
+	if strings.EqualFold(text, "now") {
 		return 0, true
 	}
-	total := 0.0
-	for rest := strings.TrimSuffix(strings.TrimLeft(text, "+-"), " ago"); rest != ""; {
-		part := durationPart.FindStringSubmatch(rest)
-		if part == nil || durationUnit(part[2]) == 0 {
-			return 0, false
-		}
-		n, _ := strconv.ParseFloat(part[1], 64) // too many digits give infinity, which is rejected below
-		total += n * float64(durationUnit(part[2]))
-		rest, ok = rest[len(part[0]):], true
-	}
-	return time.Duration(math.Round(total)), ok && total < math.MaxInt64
-}
-
-// durationUnit returns the duration that a unit name stands for. It returns 0 for an unknown unit, and for M, which can mean minutes
-// or months.
-func durationUnit(name string) time.Duration {
-	for unit, names := range durationUnits {
-		if name != "M" && slices.Contains(strings.Fields(names), strings.ToLower(name)) {
-			return unit
-		}
-	}
-	return 0
+	ago, err := duration.Parse(strings.TrimSuffix(strings.TrimLeft(text, "+-"), " ago"))
+	return ago, err == nil
 }
 
 // unixTime matches ten digits of seconds, optionally followed by a fraction, by the extra digits of ms, µs or ns, or by the rest of an
@@ -245,8 +218,9 @@ var zoneOffset = regexp.MustCompile(`(?i)^(?:UTC|GMT)? ?([+-])([01]?\d)(?::?([0-
 // local zone.
 func parseZone(text string, now time.Time) *time.Location {
 	if m := zoneOffset.FindStringSubmatch(text); m != nil {
-		offset, _ := time.ParseDuration(m[1] + m[2] + "h" + cmp.Or(m[3], "0") + "m")
-		return time.FixedZone("", int(offset.Seconds()))
+		hours, _ := strconv.Atoi(m[1] + m[2])
+		minutes, _ := strconv.Atoi(m[1] + cmp.Or(m[3], "0"))
+		return time.FixedZone("", hours*3600+minutes*60)
 	}
 	switch strings.ToUpper(text) {
 	case "":

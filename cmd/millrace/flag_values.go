@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/millrace-io/millrace/internal/numeral"
+	"github.com/millrace-io/millrace/internal/duration"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -55,12 +55,11 @@ func lengthFlag(to *time.Duration) pflag.Value {
 }
 
 func parseLength(text string) (time.Duration, error) {
-	part := durationPart.FindStringSubmatch(text)
-	d, ok := parseAgo(text)
-	if !ok || part == nil || d < time.Millisecond || strings.HasSuffix(text, "ago") {
+	d, err := duration.Parse(text)
+	if errors.Is(err, duration.ErrSyntax) || (err == nil && d < time.Millisecond) {
 		return 0, errors.New("must be a duration of at least 1ms, with a unit, such as 30s, 1.5h or 7d")
 	}
-	return d, numeral.Check(part[1])
+	return d, err
 }
 
 // parseRate parses a count with its window, such as 100/s or 5/10m. A count alone is per second.
@@ -74,7 +73,7 @@ func parseRate(text string) (count int64, window time.Duration, err error) {
 		return count, time.Second, nil
 	}
 	per = strings.TrimSpace(per)
-	if durationUnit(per) != 0 {
+	if duration.Unit(per) != 0 {
 		per = "1" + per
 	}
 	window, err = parseLength(per)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/millrace-io/millrace/internal/duration"
 )
 
 // useCommonSpellings makes a flag read numbers and durations as people write them, not as Go does.
@@ -36,17 +38,15 @@ func (f decimalFlag) Set(text string) error {
 	return nil
 }
 
-// durationFlag is a duration flag that also accepts the units of --at.
+// durationFlag is a duration flag that is parsed like all other durations.
 type durationFlag struct{ pflag.Value }
 
 func (f durationFlag) Set(text string) error {
-	if d, ok := parseAgo(text); ok && durationPart.MatchString(text) {
-		text = d.String()
+	d, err := duration.Parse(text)
+	if err != nil {
+		return err
 	}
-	if f.Value.Set(text) != nil {
-		return errors.New("must be a duration with a unit, such as 30s, 1.5h or 1d")
-	}
-	return nil
+	return f.Value.Set(d.String())
 }
 
 // repeatedFlags is the key of the command annotation that lists the flags whose earlier values were overridden.

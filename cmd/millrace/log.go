@@ -81,8 +81,8 @@ func (f logFilter) dump(cmd *cobra.Command, args []string, c *config.Config, out
 	switch flags := cmd.Flags(); {
 	case flags.Changed("from") || flags.Changed("to") || flags.Changed("group"):
 		return usageError{errors.New("--from, --to and --group cannot be combined with an archive, --at, --for or --match")}
-	case f.at == "" && f.span != 0 || f.span < 0:
-		return usageError{errors.New("--for requires --at, and must not be negative")}
+	case f.at == "" && f.span != 0:
+		return usageError{errors.New("--for requires --at")}
 	case f.at != "":
 		var span time.Duration
 		if sought.Since, span, err = parseTimeOrDay(f.at, time.Now()); err != nil {

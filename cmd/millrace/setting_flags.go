@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/duration"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -114,7 +115,7 @@ func parseSettingValue(v queueopts.Value, text string) (_ display.Text, err erro
 		n, err = config.ParseSize(text)
 	case queueopts.Millis:
 		// A maximum age of 0 would delete entries, although it looks like "no limit".
-		if d, err := time.ParseDuration(strings.TrimSpace(text)); err == nil && d == 0 && v.Min == 0 && v.Flag != "max-age" {
+		if d, err := duration.Parse(strings.TrimSpace(text)); err == nil && d == 0 && v.Min == 0 && v.Flag != "max-age" {
 			return "0", nil
 		}
 		var d time.Duration

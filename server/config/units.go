@@ -2,7 +2,6 @@ package config
 
 import (
 	"errors"
-	"math"
 	"math/big"
 	"regexp"
 	"slices"
@@ -10,13 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/duration"
 	"github.com/millrace-io/millrace/internal/numeral"
 )
 
 var (
 	errSize     = errors.New("must be a size: a number with b, k, kb, m, mb, g, gb, t, tb, Ki, Mi, Gi or Ti, such as 1.5gb")
 	errSizeFit  = errors.New("is too large")
-	errSeconds  = errors.New("must be a duration: a number with ms, s, m, h, d or w, such as 1.5h")
 	errFraction = errors.New("must be a whole number of seconds")
 )
 
@@ -34,15 +33,27 @@ var sizeUnits = []unit{
 	{"k", 1e3}, {"m", 1e6}, {"g", 1e9}, {"t", 1e12}, {"b", 1}, {"", 1},
 }
 
+var sizePattern = regexp.MustCompile(`^(\d{1,40}(?:\.\d{1,20})?)(?: ?([a-zA-Z]+) ?)?$`)
+
 // parseSize parses a number of bytes. It rounds a size such as 1.1gb down to whole bytes.
 func parseSize(text string) (int64, error) {
-	q, rest, err := cutQuantity(text, sizeUnits, errSize)
-	if err != nil {
+	m := sizePattern.FindStringSubmatch(text)
+	if m == nil {
+		return 0, errSize
+	}
+	i := slices.IndexFunc(sizeUnits, func(u unit) bool { return u.suffix == lower(m[2]) })
+	size, ok := new(big.Rat).SetString(m[1])
+	if i < 0 || !ok {
+		return 0, errSize
+	}
+	if err := numeral.Check(m[1]); err != nil {
 		return 0, err
 	}
-	n := new(big.Int).Quo(q.value.Num(), q.value.Denom())
+	factor := sizeUnits[i].factor
+	size.Mul(size, big.NewRat(factor, 1))
+	n := new(big.Int).Quo(size.Num(), size.Denom())
 	switch {
-	case rest != "", q.factor == 1 && strings.Contains(text, "."), n.Sign() != q.value.Sign():
+	case factor == 1 && strings.Contains(text, "."), n.Sign() != size.Sign():
 		return 0, errSize
 	case !n.IsInt64():
 		return 0, errSizeFit
@@ -63,9 +74,6 @@ func formatSize(n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
-// timeUnits has factors in milliseconds. A number without a unit is in seconds.
-var timeUnits = []unit{{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"min", 60e3}, {"h", 3600e3}, {"d", 24 * 3600e3}, {"w", 7 * 24 * 3600e3}, {"", 1e3}}
-
 // parseSeconds parses a duration that is a whole number of seconds.
 func parseSeconds(text string) (time.Duration, error) {
 	d, err := parseMillis(text)
@@ -75,49 +83,13 @@ func parseSeconds(text string) (time.Duration, error) {
 	return d, err
 }
 
-// parseMillis parses a duration. It may have several parts with descending units, as in 1h30m.
+// parseMillis parses a duration that is a whole number of milliseconds.
 func parseMillis(text string) (time.Duration, error) {
-	q, rest, err := cutQuantity(text, timeUnits, errSeconds)
-	if err != nil {
-		return 0, err
+	d, err := duration.ParseSetting(text)
+	if d%time.Millisecond != 0 {
+		return 0, duration.ErrSyntax
 	}
-	total := q.value
-	for rest != "" {
-		previous := q.unit
-		q, rest, err = cutQuantity(rest, timeUnits, errSeconds)
-		if err != nil || previous.suffix == "" || q.suffix == "" || q.factor >= previous.factor {
-			return 0, errSeconds
-		}
-		total.Add(total, q.value)
-	}
-	ms := total.Num()
-	if !total.IsInt() || !ms.IsInt64() || ms.Int64() > math.MaxInt64/int64(time.Millisecond) {
-		return 0, errSeconds
-	}
-	return time.Duration(ms.Int64()) * time.Millisecond, nil
-}
-
-// quantity is a number with a unit.
-type quantity struct {
-	unit
-	value *big.Rat // the number times the unit's factor
-}
-
-var quantityPattern = regexp.MustCompile(`^(\d{1,40}(?:\.\d{1,20})?)(?: ?([a-zA-Z]+) ?)?`)
-
-// cutQuantity parses the quantity at the start of text. It returns malformed if there is none.
-func cutQuantity(text string, units []unit, malformed error) (q quantity, rest string, err error) {
-	m := quantityPattern.FindStringSubmatch(text)
-	if m == nil {
-		return q, "", malformed
-	}
-	i := slices.IndexFunc(units, func(u unit) bool { return u.suffix == lower(m[2]) })
-	value, ok := new(big.Rat).SetString(m[1])
-	if i < 0 || !ok {
-		return q, "", malformed
-	}
-	value.Mul(value, big.NewRat(units[i].factor, 1))
-	return quantity{units[i], value}, text[len(m[0]):], numeral.Check(m[1])
+	return d, err
 }
 
 // portableQuantity matches the sizes and durations that every release can parse.

@@ -38,7 +38,7 @@ func (w *worker) loadRules(ctx context.Context) error {
 	for _, option := range queueopts.Split(group.Settings) {
 		values[option[0]] = option[min(1, len(option)-1)]
 	}
-	r.ackWait, _ = time.ParseDuration(values["ACKWAIT"] + "ms")
+	r.ackWait = time.Duration(queueopts.Number(group.Settings, "ACKWAIT", 0)) * time.Millisecond
 	r.maxAttempts, _ = strconv.Atoi(values["DEADLETTER"])
 	r.sequential = values["EXCLUSIVE"] != "" && values["ORDERBY"] == ""
 	r.hasHistory = values["HISTORY"] != ""

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/duration"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
@@ -23,7 +24,7 @@ func readRedis(a *address) (opener, error) {
 	var remember time.Duration
 	if text := a.option("remember"); text != "" {
 		var err error
-		if remember, err = time.ParseDuration(text); err != nil {
+		if remember, err = duration.Parse(text); err != nil {
 			return nil, errors.New("remember must be a duration such as 1h")
 		}
 		if remember > 0 && (remember < time.Second || remember > maxRemember) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/duration"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
@@ -142,7 +143,7 @@ func (r *request) lagLimits() (seconds []float64) {
 		return nil
 	}
 	for word := range strings.FieldsSeq(setting["group-may-lag"]) { // such as "60s analytics=24h"
-		if d, err := time.ParseDuration(word[strings.LastIndexByte(word, '=')+1:]); err == nil {
+		if d, err := duration.ParseSetting(word[strings.LastIndexByte(word, '=')+1:]); err == nil {
 			seconds = append(seconds, d.Seconds())
 		}
 	}

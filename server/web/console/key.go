@@ -11,7 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/numeral"
+	"github.com/millrace-io/millrace/internal/duration"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -74,11 +74,11 @@ func changeDeadline(r *request, p subject) (string, error) {
 		}
 		return "Removed the TTL of " + p.Stream.String() + ".", err
 	}
-	if err := numeral.Check(in); err != nil {
+	after, err := duration.Parse(in + r.PostFormValue("unit"))
+	if err != nil && !errors.Is(err, duration.ErrSyntax) {
 		return "", fmt.Errorf("the TTL %q %w", in, err)
 	}
-	after, err := time.ParseDuration(in + r.PostFormValue("unit"))
-	if err != nil || after < time.Millisecond {
+	if after < time.Millisecond {
 		return "", errors.New("the TTL must be a number greater than 0")
 	}
 	set, err := r.do("PEXPIRE", p.Stream, after.Milliseconds()).Bool()
