@@ -186,7 +186,6 @@ func TestChartIsSafeWithoutClusterAccess(t *testing.T) {
 		"":                         "",
 		"storage: {generation: 2}": "yes",
 		"{storage: {generation: 2}, settings: {require-data: 'no'}}": "no",
-		"{storage: {generation: 2}, image: {tag: 0.5.0}}":            "",
 	} {
 		pod := get[*apps.StatefulSet](t, render(t, values), "StatefulSet orders-millrace").Spec.Template.Spec
 		if got := variables(pod.Containers[0])["MILLRACE_REQUIRE_DATA"].Value; got != want {

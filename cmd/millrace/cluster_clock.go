@@ -9,7 +9,6 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 func newClusterSyncClock() *cobra.Command {
@@ -41,7 +40,7 @@ func newClusterSyncClock() *cobra.Command {
 				effect = "sets the time forward, and deletes the keys and entries whose TTL or MAXAGE ends in the skipped period"
 			}
 		}
-		if err := confirmEffect(cmd, *yes, effect+levelEffect(c, cmd, feature.ClockStep)); err != nil {
+		if err := confirmEffect(cmd, *yes, effect); err != nil {
 			return err
 		}
 		return manage(c, cmd, "all partitions now have the system time", "syncclock")

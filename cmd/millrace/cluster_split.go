@@ -28,7 +28,7 @@ func newClusterSplit() *cobra.Command {
 		if err != nil && (*dryRun || c.Err() != nil) {
 			return err
 		}
-		if err != nil { // the node may be older, or the user may only split
+		if err != nil { // the user may be allowed only to split
 			fmt.Fprintln(cmd.ErrOrStderr(), "Warning: recent commands were not checked:", err)
 		}
 		if len(warnings) > 0 {

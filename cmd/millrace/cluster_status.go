@@ -26,7 +26,7 @@ func newClusterStatus() *cobra.Command {
 			"  LEADER OF   the partitions that the node leads\n" +
 			"  LAG         for each partition, how many log entries the node is behind the leader; ? if unknown\n" +
 			"  LEVEL       the feature level of the node's logs, which versions with a lower maximum level cannot read;\n" +
-			"              3 of 4 means that the node is at level 3 and its version supports level 4\n" +
+			"              8 of 9 means that the node is at level 8 and its version supports level 9\n" +
 			"  IF DOWN     whether writes continue while the node is down\n" +
 			"  ZONE        the zone setting, if any node has one\n\n" +
 			"Lines below the table name slow or stalled disks, and broken, flapping or slow links between nodes.\n" +
@@ -109,7 +109,7 @@ func readClusterStatus(c *redisconn.Conn) (*clusterStatus, error) {
 		n.ClusterAddr, n.ClientAddr = knownAddress(n.ClusterAddr), knownAddress(n.ClientAddr)
 		s.Nodes[i].Node = n
 	}
-	levels := redisconn.FieldsOf(call(c, "level").Val()) // version 0.1.0 lacks this command, and has only one feature level
+	levels := redisconn.FieldsOf(call(c, "level").Val()) // the user may lack the permission
 	s.Level = int(levels.Int("level"))
 	s.Known = int(levels.Int("known"))
 	s.RisesIn = levels.Int("rises-in")
@@ -118,7 +118,7 @@ func readClusterStatus(c *redisconn.Conn) (*clusterStatus, error) {
 }
 
 // loadOverview fills in the partitions, and the impact of each node being down, from MILLRACE OVERVIEW. A node that is still starting
-// or runs version 0.1.0 does not report them.
+// does not report them.
 func (s *clusterStatus) loadOverview(c *redisconn.Conn) {
 	r, err := readOverview(c)
 	if err != nil || len(r.Leaders) == 0 {

@@ -11,9 +11,9 @@ import (
 )
 
 func TestUpgradeFailsAtANodeOfAnOlderVersion(t *testing.T) {
-	older, newer := nodeStatus{Node: xq.Node{ID: "a1", Self: true, Version: "0.3.0", Knows: 3}}, nodeStatus{Node: xq.Node{ID: "b2", State: "up", Knows: 4}}
+	older, newer := nodeStatus{Node: xq.Node{ID: "a1", Self: true, Version: "0.8.0", Knows: 8}}, nodeStatus{Node: xq.Node{ID: "b2", State: "up", Knows: 9}}
 	s := clusterStatus{Nodes: []nodeStatus{older, newer}}
-	if err := s.checkSameVersion(); err == nil || !strings.Contains(err.Error(), "node a1 still runs version 0.3.0") {
+	if err := s.checkSameVersion(); err == nil || !strings.Contains(err.Error(), "node a1 still runs version 0.8.0") {
 		t.Errorf("with a newer member: %v", err)
 	}
 	s.Nodes[1].State = "removed"
@@ -22,7 +22,7 @@ func TestUpgradeFailsAtANodeOfAnOlderVersion(t *testing.T) {
 	}
 }
 
-// Nodes of 0.3.0 report errors of several lines.
+// An error can have several lines.
 func TestPartitionHasOneRow(t *testing.T) {
 	table := partitionTable([]overview.Leader{{Partition: 1, Gives: &stats.SlotMigration{Waits: "connection lost\ntimed out"}}})
 	if strings.Count(table, "\n") != 2 || !strings.Contains(table, "connection lost timed out") {

@@ -64,9 +64,6 @@ func settingsTable(s *server.Settings) string {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", s.Setting, cell(s.Value), sourceCell(s.From), orDash(instead))
 	}
 	t.Flush()
-	if len(s.Older) > 0 {
-		fmt.Fprintf(&b, "\nThese nodes run an older version and use only their local configuration: %s\n", strings.Join(s.Older, ", "))
-	}
 	return b.String()
 }
 

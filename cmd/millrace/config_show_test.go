@@ -17,8 +17,6 @@ func TestConfigOfARunningNode(t *testing.T) {
 		{args: "show", stdout: `SETTING     VALUE     SOURCE   OVERRIDES
 backup-to   s3://b/m  cluster  /mnt/b (millrace.yaml)
 unixsocket  ""        default  -
-
-These nodes run an older version and use only their local configuration: b000000000000002
 `},
 		{args: "show --output json", stdout: `{
   "settings": [

@@ -4,13 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -67,17 +65,8 @@ func dropLost(c *redisconn.Conn, cmd *cobra.Command, yes, known bool) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: stream %q is compacted, so its consumers can keep outdated or deleted keys: "+
 			"afterwards, add the current value or a tombstone for each key again\n", string(lost.Ranges[i].Stream))
 	}
-	if err := confirmEffect(cmd, yes, "deletes "+entries+" for good"+levelEffect(c, cmd, feature.LostJobs)); err != nil {
+	if err := confirmEffect(cmd, yes, "deletes "+entries+" for good"); err != nil {
 		return err
 	}
 	return manage(c, cmd, "deleted "+entries, "lost", "drop", lost.Digest)
-}
-
-// levelEffect returns the end of an effect for a command that raises a standalone node to a feature level, or "".
-func levelEffect(c *redisconn.Conn, cmd *cobra.Command, needed int) string {
-	level, err := strconv.Atoi(c.Client.InfoMap(cmd.Context(), "server").Item("Server", "millrace_level"))
-	if err != nil || level >= needed {
-		return ""
-	}
-	return "; it also raises the feature level, so older versions can no longer open the data directory"
 }

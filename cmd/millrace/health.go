@@ -152,7 +152,6 @@ func checkRESP(cmd *cobra.Command, to *connection, c *config.Config, alive bool)
 const (
 	answers   = "the node is responding"
 	unchecked = answers + ", but writes were not checked: "
-	tooOld    = unchecked + "its version does not report their state"
 )
 
 // checkWrites returns a node's health from its reply to MILLRACE OVERVIEW.
@@ -160,8 +159,8 @@ func checkWrites(reply string, err error) (string, error) {
 	switch {
 	case errcode.Is(err, errcode.NoPerm):
 		return unchecked + "grant the user +millrace|overview, or pass the node's --http-addr", nil
-	case errcode.IsUnknown(err):
-		return tooOld, nil
+	case errcode.Is(err, errcode.UnknownCommand):
+		return unchecked + "the server is not a Millrace node", nil
 	}
 	r, invalid := parseOverview([]byte(reply))
 	if err := cmp.Or(err, invalid); err != nil {
@@ -176,5 +175,5 @@ func checkWrites(reply string, err error) (string, error) {
 			return strings.Join(append([]string{answers}, r.Lines()...), "\n"), nil
 		}
 	}
-	return tooOld, nil
+	return "", errors.New("the node does not report whether it accepts writes")
 }

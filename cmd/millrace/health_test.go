@@ -54,7 +54,7 @@ func TestHealthWithoutHTTP(t *testing.T) {
 		{name: "no majority, but it lives", flag: "--alive", want: "the node is responding\n"},
 		{name: "no majority since its start", ping: "LOADING it waits", want: "LOADING it waits\n", code: 1},
 		{name: "no majority since its start, but it lives", ping: "LOADING it waits", flag: "--alive", want: "the node is responding\n"},
-		{name: "an older version", overview: report(`{}`), want: "not checked: its version does not report their state\n"},
+		{name: "an unknown state", overview: report(`{}`), want: "does not report whether it accepts writes\n", code: 1},
 		{name: "a user without the right to ask", want: "not checked: grant the user +millrace|overview, or pass the node's --http-addr\n"},
 		{name: "an unreadable report", overview: "{", want: "unexpected end of JSON input\n", code: 1},
 		{name: "a missing password", ping: "NOAUTH no", want: "NOAUTH no\n", code: 1},

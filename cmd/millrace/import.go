@@ -177,7 +177,7 @@ func (i *importCommand) dial() (*redisconn.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("node %s: %w", i.to.addr(i.cmd, i.settings), err)
 	}
-	conn.Do(i.cmd.Context(), "MILLRACE", "PROXY") // also identifies a tool; older nodes lack this command
+	conn.Do(i.cmd.Context(), "MILLRACE", "PROXY") // also identifies a tool; RequireForwarding reports a rejection that matters
 	if err := redisconn.RequireForwarding(i.cmd.Context(), conn); err != nil {
 		_ = conn.Close() // nothing was written
 		return nil, fmt.Errorf("node %s: %w", i.to.addr(i.cmd, i.settings), err)

@@ -35,7 +35,7 @@ func newCheckStart() *cobra.Command {
 			root.SetOut(io.Discard)
 			root.SetErr(io.Discard)
 			if err := root.Execute(); err != nil {
-				return errors.New(err.Error()) // not exitUsage, with which older versions reject this command
+				return errors.New(err.Error()) // not exitUsage, which 0.8.0 takes for a binary without this command
 			}
 			_, err := fmt.Fprint(cmd.OutOrStdout(), thisBuild().String())
 			return err
@@ -44,15 +44,11 @@ func newCheckStart() *cobra.Command {
 }
 
 // previewRestart returns what reexec would start. The binary at path decides whether the settings are
-// valid, because a newer version knows more of them. For versions before 0.5.0, load decides.
+// valid, because a newer version knows more of them.
 func previewRestart(path string, load func() (*config.Config, error)) supervisor.Preview {
 	return func(ctx context.Context) (next supervisor.NextStart, err error) {
 		out, err := outputOf(ctx, path, append([]string{checkStart}, argumentsOf(os.Args)...)...)
-		exit, exited := errors.AsType[*exec.ExitError](err)
-		older := exited && exit.ExitCode() == exitUsage
-		if older {
-			out, err = outputOf(ctx, path, "version")
-		} else if exited && len(exit.Stderr) > 0 {
+		if exit, exited := errors.AsType[*exec.ExitError](err); exited && len(exit.Stderr) > 0 {
 			return next, errors.New(strings.TrimPrefix(string(exit.Stderr), "millrace: "))
 		}
 		if err != nil {
@@ -61,10 +57,7 @@ func previewRestart(path string, load func() (*config.Config, error)) supervisor
 		if _, err := fmt.Sscanf(out, "millrace %s", &next.Version); err != nil {
 			return next, fmt.Errorf("%s is not a Millrace binary", path)
 		}
-		next.Config, err = load()
-		if older {
-			return next, err
-		}
+		next.Config, _ = load() // nil if only that binary can read them
 		return next, nil
 	}
 }

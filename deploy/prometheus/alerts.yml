@@ -5,13 +5,11 @@
 groups:
   - name: millrace
     rules:
-      # The cluster ID and node ID of each target, kept after it can no longer be scraped. Version 0.2 does not report
-      # them, so its job identifies its cluster.
+      # The cluster ID and node ID of each target, kept after it can no longer be scraped.
       - record: millrace:node
         expr: |
           group by (job, instance, cluster_id, node_id) (millrace_node_info)
           or on (job, instance) (millrace:node and on (job, instance) up)
-          or on (job, instance) group by (job, instance) (millrace_log_bytes)
       # 1 while any scraped node is connected to that node.
       - record: millrace:node_linked
         expr: max by (cluster_id, node_id) (millrace_node_linked * on (job, instance) group_left (cluster_id) millrace:node)
@@ -68,8 +66,7 @@ groups:
           summary: "{{ $labels.instance }} cannot be scraped, but other nodes can reach it"
           action: The Prometheus Targets page shows the cause (401 is a wrong password, 503 a node that is still starting).
       - alert: MillraceRefusesChanges
-        # Nodes of version 0.2.0 have only the second metric.
-        expr: (max without (why) (millrace_writes_refused{why!~"standby|replaced"}) or millrace_log_refuses) * on (job, instance) group_left (cluster_id) millrace:node == 1
+        expr: max without (why) (millrace_writes_refused{why!~"standby|replaced"}) * on (job, instance) group_left (cluster_id) millrace:node == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -81,11 +78,11 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.instance }} may not have enough free space for the next snapshot"
           action: Free some space or enlarge the disk before writes are rejected. XTRIM and key expiration reduce the data size.
-      # The leader may not be scraped, but the other nodes know it. Version 0.2 reports only whether the node itself is the leader.
+      # The leader may not be scraped, but the other nodes know it.
       - alert: MillracePartitionWithoutLeader
         expr: |
           max by (job, cluster_id, partition) (
-            (millrace_partition_has_leader or millrace_partition_leads) * on (job, instance) group_left (cluster_id) millrace:node
+            millrace_partition_has_leader * on (job, instance) group_left (cluster_id) millrace:node
           ) == 0
         for: 30s
         labels: {severity: critical}

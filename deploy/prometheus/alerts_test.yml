@@ -11,8 +11,6 @@ tests:
     input_series:
       - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x80}
       - {series: 'millrace_node_info{job="millrace",instance="b1",cluster_id="b",node_id="4"}', values: 1x80}
-      - {series: 'millrace_partition_leads{job="millrace",instance="a1",partition="0"}', values: 1x80}
-      - {series: 'millrace_partition_leads{job="millrace",instance="b1",partition="0"}', values: 0x80}
       - {series: 'millrace_partition_has_leader{job="millrace",instance="a1",partition="0"}', values: 1x80}
       - {series: 'millrace_partition_has_leader{job="millrace",instance="b1",partition="0"}', values: 0x80}
       - {series: 'millrace_backup_age_seconds{job="millrace",instance="a1"}', values: 60x80}
@@ -142,8 +140,6 @@ tests:
     input_series:
       - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x60}
       - {series: 'millrace_node_info{job="millrace",instance="a2",cluster_id="a",node_id="2"}', values: 1x60}
-      - {series: 'millrace_partition_leads{job="millrace",instance="a1",partition="0"}', values: 1x4 0x60}
-      - {series: 'millrace_partition_leads{job="millrace",instance="a2",partition="0"}', values: 0x60}
       - {series: 'millrace_partition_has_leader{job="millrace",instance="a1",partition="0"}', values: 1x60}
       - {series: 'millrace_partition_has_leader{job="millrace",instance="a2",partition="0"}', values: 1x60}
     alert_rule_test:
@@ -211,7 +207,7 @@ tests:
   - name: a long job raises alerts only beyond ACKWAIT
     interval: 15s
     input_series:
-      - {series: 'millrace_log_bytes{job="millrace",instance="a1"}', values: 1x60}
+      - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x60}
       - {series: 'millrace_group_unfinished_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="within"}', values: 4000x60}
       - {series: 'millrace_group_lag_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="within"}', values: 0x60}
       - {series: 'millrace_group_ack_wait_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="within"}', values: 7200x60}
@@ -227,21 +223,6 @@ tests:
           - {labels: '{alertname="MillraceJobsTimeOut",group="beyond"}', value: 1}
           - {labels: '{alertname="MillraceEntryUnfinished",group="beyond"}', value: 1}
 
-  - name: nodes of version 0.2 do not report their cluster
-    interval: 15s
-    input_series:
-      - {series: 'millrace_log_bytes{job="millrace",instance="a1"}', values: 1x60}
-      - {series: 'millrace_partition_leads{job="millrace",instance="a1",partition="0"}', values: 0x60}
-      - {series: 'millrace_group_late{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 1x60}
-      - {series: 'millrace_disk_nearly_full{job="millrace",instance="a1"}', values: 1x60}
-    promql_expr_test:
-      - eval_time: 10m
-        expr: count by (alertname) (ALERTS{job="millrace",alertstate="firing"})
-        exp_samples:
-          - {labels: '{alertname="MillracePartitionWithoutLeader"}', value: 1}
-          - {labels: '{alertname="MillraceGroupLate"}', value: 1}
-          - {labels: '{alertname="MillraceDiskNearlyFull"}', value: 1}
-
   - name: writes are rejected, for one reason after another
     interval: 15s
     input_series:
@@ -249,8 +230,7 @@ tests:
       - {series: 'millrace_node_info{job="millrace",instance="a2",cluster_id="a",node_id="2"}', values: 1x20}
       - {series: 'millrace_writes_refused{job="millrace",instance="a1",why="no-leader"}', values: 0 0 0 0 1 1 0x14}
       - {series: 'millrace_writes_refused{job="millrace",instance="a1",why="disks"}', values: 0 0 0 0 0 0 1x14}
-      - {series: 'millrace_log_refuses{job="millrace",instance="a1"}', values: 0x20}
-      - {series: 'millrace_log_refuses{job="millrace",instance="a2"}', values: 1x20} # of version 0.2.0
+      - {series: 'millrace_writes_refused{job="millrace",instance="a2",why="disks"}', values: 1x20}
     alert_rule_test:
       - eval_time: 15s
         alertname: MillraceRefusesChanges

@@ -91,7 +91,7 @@ func TestRestartIsRejectedIfTheNodeWouldNotStart(t *testing.T) {
 	defer taken.Close()
 	started, err := node.Serve(link, t.TempDir(), "--config", file, "--addr", ports.Reserve(t))
 	c := node.Own(t, started, err).Client()
-	const older = "#!/bin/sh\n[ $1 = version ] || exit 64\necho millrace 0.4.0"
+	const older = "#!/bin/sh\necho millrace 0.7.0"
 	for _, row := range []struct{ settings, binary, want string }{
 		{"fsync: sometimes", "", "fsync"},
 		{"aclfile: " + users, "", "nonsense"},
@@ -100,8 +100,7 @@ func TestRestartIsRejectedIfTheNodeWouldNotStart(t *testing.T) {
 		{"cluster-addr: " + taken.Addr().String(), "", "in use"},
 		{"unixsocket: " + dir + "/no/socket", "", "unixsocket"},
 		{"", "half a binary", "exec format error"},
-		{"", older, "version 0.4.0, but feature level"},
-		{"fsync: sometimes", older, "fsync"},
+		{"", older, "version 0.7.0, but feature level"},
 	} {
 		must.OK(t, os.WriteFile(file, []byte(row.settings), 0o600))
 		if row.binary != "" {

@@ -36,8 +36,6 @@ func (c Client) askJob(stream, group string, selector ...any) (xqreply.Job, erro
 	}
 	j, err = xqreply.JobOf(c.Do(append(command, "ORNEW")...))
 	switch {
-	case errcode.Is(err, errcode.Syntax), errcode.IsBelowLevel(err): // a node before version 0.7.0
-		return j, noQueue
 	case err == nil && j.Revision == "" && j.State == xqreply.JobUnknown:
 		return j, noQueue
 	case j.ReceivedElsewhere():

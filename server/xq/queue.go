@@ -61,7 +61,7 @@ func (c Client) Ack(j Jobs, results [][]byte) (int64, error) {
 	return c.Do(args...).Int64()
 }
 
-// AckAsDropped is like Ack, and records that the jobs' results could not be stored. It needs feature level 7.
+// AckAsDropped is like Ack, and records that the jobs' results could not be stored.
 func (c Client) AckAsDropped(j Jobs) (int64, error) {
 	args := []any{"XQ.ACK", j.Stream, j.Group}
 	for _, id := range j.IDs {

@@ -3,7 +3,6 @@ package xq
 import (
 	"cmp"
 
-	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -54,18 +53,11 @@ type Scheduled struct {
 
 // Scheduled lists the scheduled entries after a due time and a name; "-" and "" list the first ones.
 func (c Client) Scheduled(stream, due, after string, count int) ([]Scheduled, error) {
-	args := []any{"XQ.SCHEDULED", stream, due, "+", "AFTER", after, "COUNT", count}
-	rows, err := c.Do(append(args, "WITHCRON")...).Slice()
-	columns := 6
-	if errcode.Is(err, errcode.Syntax) { // nodes before version 0.5.0 lack the option
-		rows, err = c.Do(args...).Slice()
-		columns = 4
-	}
+	rows, err := c.Do("XQ.SCHEDULED", stream, due, "+", "AFTER", after, "COUNT", count, "WITHCRON").Slice()
 	list := make([]Scheduled, len(rows))
 	for i, row := range rows {
 		s := &list[i]
-		targets := []any{&s.Name, &s.DueMs, &s.EveryMs, &s.Fields, &s.Cron, &s.Zone}
-		err = cmp.Or(err, redisconn.Scan(redisconn.Value(row), targets[:columns]...))
+		err = cmp.Or(err, redisconn.Scan(redisconn.Value(row), &s.Name, &s.DueMs, &s.EveryMs, &s.Fields, &s.Cron, &s.Zone))
 	}
 	return list, err
 }

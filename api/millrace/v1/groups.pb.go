@@ -1380,7 +1380,7 @@ type DeliveryRules struct {
 	// With EXCLUSIVE, the active consumer, and a number that increases with each new one.
 	Owner string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
 	Epoch int64  `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// The part of the lag that ORDERBY, KEYLIMIT or KEYRATE holds back. Always 0 below feature level 5.
+	// The part of the lag that ORDERBY, KEYLIMIT or KEYRATE holds back.
 	LagBlocked int64 `protobuf:"varint,8,opt,name=lag_blocked,json=lagBlocked,proto3" json:"lag_blocked,omitempty"`
 	// The number of pending entries that have failed permanently in a queue without DEADLETTER.
 	Parked        int64 `protobuf:"varint,9,opt,name=parked,proto3" json:"parked,omitempty"`

@@ -66,8 +66,8 @@ func checkZeroLimits(old, next []display.Text) error {
 	return nil
 }
 
-// checkNeeds rejects an option of a stream that lacks another one in next. A node would have to log
-// the command to find that out, which can raise its feature level.
+// checkNeeds rejects an option of a stream that lacks another one in next, before the user is
+// asked to confirm the change.
 func (s *Settings) checkNeeds(next []display.Text) error {
 	has := func(token string) bool {
 		_, ok := queueopts.Get(next, display.Text(token))
@@ -98,8 +98,8 @@ func (s *Settings) checkKeyField(isTopic bool, keyField string) error {
 	return nil
 }
 
-// check validates the settings of a new stream or group with the parser of XQ.SET. XQ.ALTER checks
-// a missing target only from feature level 5, and combinations only with ACKWAIT.
+// check validates the settings of a new stream or group with the parser of XQ.SET. For a missing
+// target, XQ.ALTER checks combinations only with ACKWAIT.
 func (s *Settings) check(isTopic bool, target ...string) error {
 	if option := queueopts.FirstPerShard(s.Set); option != "" && isTopic && !s.PerShard {
 		return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/xq"
@@ -108,20 +107,6 @@ func (w When) describe(name string, replaced bool) Done {
 	return done(0, "Scheduled %q for %s.", name, w.At.Format(dueLayout))
 }
 
-// explain rewrites an error of XQ.SCHEDULE in terms of flags. Nodes before 0.5.0 report a syntax error
-// for the options that they lack.
-func (w When) explain(err error) error {
-	flag := "--cron"
-	if w.Cron == "" {
-		flag = "--keep-due"
-	}
-	if (w.Cron != "" || w.KeepDue) && errcode.Is(err, errcode.Syntax) {
-		return fmt.Errorf("%s requires Millrace 0.5.0 on all nodes, but this node runs an older version: "+
-			"upgrade the remaining nodes, then run millrace cluster upgrade", flag)
-	}
-	return withUnits(err)
-}
-
 // AddScheduled schedules an entry.
 func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When, fields []string) (Done, error) {
 	args := xq.ScheduleCommand(stream, name, when.timing(), redisconn.Args(fields))
@@ -140,13 +125,12 @@ func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When
 	case added == 0 && !when.Replace:
 		err = fmt.Errorf("%q is already scheduled: pass --replace to overwrite it", name)
 	}
-	return when.describe(name, added == 0), when.explain(err)
+	return when.describe(name, added == 0), withUnits(err)
 }
 
-// isScheduledInTopic searches all shards, unless the server is known to do so. It does for recurring
-// entries from feature level 5 on, which CRON and KEEPDUE need.
+// isScheduledInTopic searches all shards for a one-off entry. The server does so for a recurring one.
 func (a *Admin) isScheduledInTopic(ctx context.Context, stream, name string, when When) (bool, error) {
-	if when.Cron != "" || when.KeepDue {
+	if when.Cron != "" || when.Every != 0 {
 		return false, nil
 	}
 	if layout, _ := a.XQ(ctx).Layout(stream); layout.Key == "" {

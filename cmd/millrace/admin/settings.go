@@ -10,7 +10,6 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
@@ -86,18 +85,7 @@ func (a *Admin) sendChange(ctx context.Context, s Settings, target ...any) error
 	if s.PerShard {
 		set = append(set, "PERSHARD")
 	}
-	return s.explainNewOption(a.XQ(ctx).Alter(target, set, redisconn.Args(s.Unset)))
-}
-
-// explainNewOption names the option that an older server rejects as a syntax error.
-func (s *Settings) explainNewOption(err error) error {
-	for _, option := range queueopts.Split(s.Set) {
-		version := map[uint32]display.Text{feature.JobRecords: "0.6", feature.KeyedStreams: "0.7"}[queueopts.Describe(option[0]).Level]
-		if version != "" && strings.HasPrefix(redisconn.ReplyOf(err), "ERR syntax error") {
-			return redisconn.Error("ERR " + option[0] + " needs Millrace " + version + ": upgrade the server")
-		}
-	}
-	return err
+	return a.XQ(ctx).Alter(target, set, redisconn.Args(s.Unset))
 }
 
 // alterGroup sends a change for a group. next is its settings after the change.

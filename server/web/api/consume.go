@@ -257,11 +257,7 @@ func (c *consumeCall) acknowledge(ctx context.Context, r *millracev1.ConsumeRequ
 	if len(r.Results) == 0 || !errcode.Is(err, errcode.OOM, errcode.Misconf) {
 		return false, err
 	}
-	if _, err := c.xq(ctx).AckAsDropped(xq.Jobs{Stream: c.key, Group: c.group, IDs: r.Acknowledge}); err == nil {
-		return true, nil
-	}
-	request.Results = nil
-	_, err = service.Acknowledge(ctx, request)
+	_, err = c.xq(ctx).AckAsDropped(xq.Jobs{Stream: c.key, Group: c.group, IDs: r.Acknowledge})
 	return true, err
 }
 

@@ -6,7 +6,6 @@ import (
 	"google.golang.org/grpc/codes"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/topic"
 )
 
@@ -35,12 +34,10 @@ type layout struct {
 	hidden error // why XQ.LAYOUT failed, if the stream only counts as plain
 }
 
-// layoutOf returns the layout of a stream. A stream counts as plain if it does not exist, or if the user's permissions or the cluster's
-// feature level do not allow XQ.LAYOUT.
+// layoutOf returns the layout of a stream. A stream counts as plain if it does not exist, or if the user may not run XQ.LAYOUT.
 func (s *streams) layoutOf(ctx context.Context, stream string) (layout, error) {
 	spec, err := s.xq(ctx).Layout(stream)
-	unknown := errcode.Is(err, errcode.LayoutUnknown) // a node of version 0.3.0 has the stream
-	if c := code(err); unknown || c == codes.NotFound || c == codes.PermissionDenied || c == codes.InvalidArgument {
+	if c := code(err); c == codes.NotFound || c == codes.PermissionDenied {
 		return layout{hidden: err}, nil
 	}
 	return layout{Spec: spec}, err

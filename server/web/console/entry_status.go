@@ -47,7 +47,7 @@ func (r *request) entryStatuses(p subject, id string) (all []entryStatus, err er
 		}
 		if stream.Groups[i].IsQueue() && r.may("XQ.JOB", p.Stream, g.name, id) {
 			j, err := r.job(p.To(g.name), &stream.Groups[i], id, deadline)
-			if err != nil && !redisconn.IsReply(err) { // an older leader lacks XQ.JOB
+			if err != nil && !redisconn.IsReply(err) { // the group may no longer be a work queue
 				return nil, err
 			}
 			s = s.with(j)

@@ -100,7 +100,7 @@ func (r *request) readJobs(p subject, all []pending) (failed bool, _ error) {
 	}
 	for i, reply := range replies {
 		j, err := xqreply.JobOf(reply)
-		if err != nil && !redisconn.IsReply(err) { // the list works without states, which an older leader lacks
+		if err != nil && !redisconn.IsReply(err) { // the list works without states
 			return false, err
 		}
 		all[i].Job = job{j}

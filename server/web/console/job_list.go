@@ -51,7 +51,7 @@ var firstShown = []string{
 	xqreply.JobParked, xqreply.JobRetrying, xqreply.JobRunning, xqreply.JobWaiting, xqreply.JobDead, xqreply.JobDone, xqreply.JobScheduled, xqreply.JobCancelled,
 }
 
-// jobList returns nil if the user or the partition's leader lacks XQ.JOBS.
+// jobList returns nil if the user may not run XQ.JOBS, or if the node rejects it. The rest of the page works without the list.
 func (r *request) jobList(p subject, g *overview.Group) (*jobList, error) {
 	if !r.may("XQ.JOBS", p.Stream, p.Group) {
 		return nil, nil

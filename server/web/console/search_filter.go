@@ -1,7 +1,7 @@
 package console
 
 // filteredPage lets the node search for field=pattern, and advances the search. It returns the raw matches. ok is false if the search
-// is for a text, or if the node rejects XQ.RANGE: for an invalid pattern, a missing permission, or during an upgrade.
+// is for a text, or if the node rejects XQ.RANGE: for an invalid pattern or a missing permission.
 func (s *search) filteredPage(r *request, p subject, count int) (found []any, ok bool) {
 	if !s.pair {
 		return nil, false

@@ -7,7 +7,7 @@
 //  2. Names and prefixes are compared byte for byte. No token permits all streams, because an
 //     empty prefix is more often a missing variable in the application than a decision.
 //  3. No error contains any part of a token or a key.
-//  4. A token for jobs permits no stream. Release 0.5.0 ignores its claim, and so rejects it.
+//  4. A token for jobs permits no stream.
 //
 // The package reads no clock. Imported by server/web/api, cmd/millrace and bench.
 package readtoken

@@ -59,10 +59,9 @@ spec:
               valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: http-token-key-alternate, optional: true}}
             {{- end }}
             {{- if ne $volume "data" }}
-            # Images before 0.8.0 cannot restore into a mount point.
+            # Restored volumes keep their data in this subdirectory.
             - {name: MILLRACE_DIR, value: /data/node}
-            {{- /* Images before 0.6.0 reject the setting. */}}
-            {{- if not (or (hasKey .Values.settings "require-data") (regexMatch "^v?0[.][0-5]([.]|$)" (toString .Values.image.tag))) }}
+            {{- if not (hasKey .Values.settings "require-data") }}
             # After a failed restore, the nodes must not create an empty cluster.
             - {name: MILLRACE_REQUIRE_DATA, value: "yes"}
             {{- end }}
