@@ -43,6 +43,9 @@ type durationFlag struct{ pflag.Value }
 
 func (f durationFlag) Set(text string) error {
 	d, err := duration.Parse(text)
+	if errors.Is(err, duration.ErrSyntax) {
+		return errors.New("must be a duration with a unit, such as 30s, 1.5h or 1d")
+	}
 	if err != nil {
 		return err
 	}

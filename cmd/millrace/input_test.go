@@ -48,6 +48,7 @@ func TestReadersOfTypedAndSavedInput(t *testing.T) {
 	}{
 		{"entry body", in.entry, true, "{\"a\":\n\"ü\"}\n", `{"a": "ü"}`, variants{
 			"{\"a\":1}\n{\"a\":2}\n": "/batches", `{"a":1},`: "more data", `{"a":1`: "unexpected EOF", "{\"a\":\"\xfc\"}": "UTF-8",
+			"{\x00}\x00": "without a byte-order mark", "\xfe\xff\x00{\x00\"\x00a\x00\"\x00:\x00\"\xd8\x3c\x00\"\x00}": "not valid UTF-16",
 			"a;b\r\n1;2\r\n": "valid JSON", `[["a",1,2]]`: "pairs", `{"a":1,"a":2}`: `[["a", "1"], ["a", "2"]]`, `{"a":[1, 2]}`: `"[1,2]"`,
 		}},
 		{"request body", in.body("POST", "/v1/streams/s/trim"), true, "{\"max_length\":\n10000}\n", `"deleted": 0`, variants{
@@ -90,12 +91,13 @@ func TestReadersOfTypedAndSavedInput(t *testing.T) {
 		}},
 		{"other flags", withFlags("log dump"), false, "--from 10", "-1 10 ", variants{
 			"--from 010": same, "--from 10.000": "whole number", "--from 1 --from 2": twice, "--for 1d": "requires --at", "--for 5": "with a unit",
-			"--at 1797777130-0": "Unix seconds",
+			"--for 1.500s": "ambiguous", "--at 1797777130-0": "Unix seconds",
 		}},
 		{"ACL file", in.users, true, "user ann on\n", "[ann default]", variants{
 			"user\tann\ton\t": same, "user ann on\nuser ann off": "Duplicate user", "user ann on\nrest": "user keyword",
+			"u\x00s\x00": "without a byte-order mark",
 		}},
-		{"password file", in.password, true, "sü ß\n", `"sü ß" <nil>`, variants{"sü ß": same, "sü ß\nnotes\n": same}},
+		{"password file", in.password, true, "sü ß\n", `"sü ß" <nil>`, variants{"sü ß": same, "sü ß\nnotes\n": same, "\xff\xfes\x00\x3c\xd8": "not valid UTF-16"}},
 		{"backup keys", in.keys, true, secret, key.Recipient().String(), variants{secret + secret: same, secret + "rest": "one per line"}},
 		{"client certificates", in.chain, true, cert + cert, "2 <nil>", variants{cert + "\ufeff" + cert: same, cert + cert[:99]: "certificate 2 is"}},
 		{"node certificates", in.setFile("tls-cert-file"), true, cert, "OK <nil>", variants{cert + cert[:99]: "certificate 2 is"}},
@@ -127,7 +129,11 @@ func asSaved(text string) []string {
 	for _, unit := range utf16.Encode([]rune("\ufeff" + crlf)) {
 		wide = binary.LittleEndian.AppendUint16(wide, unit)
 	}
-	return []string{crlf, "\ufeff" + crlf, crlf + "\r\n\r\n", string(wide), strings.ReplaceAll(text, "\n", "\r")}
+	var widest []byte
+	for _, r := range "\ufeff" + crlf {
+		widest = binary.LittleEndian.AppendUint32(widest, uint32(r))
+	}
+	return []string{crlf, "\ufeff" + crlf, crlf + "\r\n\r\n", string(wide), string(widest), strings.ReplaceAll(text, "\n", "\r")}
 }
 
 // inputs passes text to the readers. Each method returns the result or the error as text.

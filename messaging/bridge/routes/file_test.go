@@ -25,6 +25,7 @@ func TestMistakesInFiles(t *testing.T) {
 		{":6379", ":port", "x:1: connection shop: expected a host and port after redis://, such as 127.0.0.1:6379; in a password, write %40 for @ and %2F for /"},
 		{":6379", ":6379?rember=1h", "x:1: connection shop: redis: unexpected option: rember"},
 		{":6379", ":6379?remember=720h", ""},
+		{":6379", ":6379?remember=30d", ""},
 		{":6379", ":6379?remember=721h", "x:1: connection shop: remember is 721h, but must be between 1s and 720h (30 days)"},
 		{":6379", ":6379?remember=500ms", "x:1: connection shop: remember is 500ms, but must be between 1s and 720h (30 days)"},
 		{":9092", ":9092?tls=yes", "x:1: connection events: kafka:// has no option tls"},
