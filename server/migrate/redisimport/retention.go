@@ -175,22 +175,8 @@ func (l *Loader) retention(name string, options []string, extents ...extent) cal
 	if commands.CheckZeroLimits(nil, options) == nil {
 		return set
 	}
-	return l.withZeroLimit(name, set)
-}
-
-// withZeroLimit returns the form of an XQ.SET with a zero limit that the node accepts. Nodes before
-// 0.6.0 accept it unchanged. Later ones accept it in a script below feature level 6, and otherwise
-// with FORCE, which raises the level of a standalone node.
-func (l *Loader) withZeroLimit(name string, set call) call {
-	scripted := slices.Concat(call{"EVAL", "return redis.call(unpack(ARGV))", 1, name}, set)
-	for _, form := range []call{set, scripted, slices.Concat(set, call{"FORCE"})} {
-		if l.do(form...).Err() == nil {
-			l.notify(fmt.Sprintf("Warning: %.200q deletes every entry, because it has a limit of 0 without ACKED; see XQ.ALTER.", name))
-			return form
-		}
-	}
-	l.notify(fmt.Sprintf("Warning: the import adds ACKED to %.200q, whose limit of 0 would delete every entry.", name))
-	return append(set, "ACKED")
+	l.notify(fmt.Sprintf("Warning: %.200q deletes every entry, because it has a limit of 0 without ACKED; see XQ.ALTER.", name))
+	return append(set, "FORCE")
 }
 
 // fitDump is like fit for the dump of a stream. It calls measure only if the stream has a limit.

@@ -1,11 +1,9 @@
 package redisimport
 
 import (
-	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/errcode"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -31,12 +29,9 @@ func (s *stagedKey) putStream(stream *rdb.Stream) error {
 	return s.runWithMemory(call{"XSETID", s.staging, stream.LastID.String(), "ENTRIESADDED", stream.EntriesAdded, "MAXDELETEDID", stream.MaxDeletedID.String()})
 }
 
-// canAppend reports whether the node accepts XQ.APPEND from this user. It checks the feature level first, because the command would
-// raise the level of a standalone node, and so prevent a downgrade.
+// canAppend reports whether the node accepts XQ.APPEND from this user.
 func (s *stagedKey) canAppend() bool {
-	server, _ := infoOf(s.node.do("INFO", "server")) // after an error the level is 0
-	level, _ := strconv.Atoi(server["millrace_level"])
-	return level >= feature.Append && s.runWithMemory(call{"XQ.APPEND", s.staging, new(rdb.Stream).GroupsPayload()}) == nil
+	return s.runWithMemory(call{"XQ.APPEND", s.staging, new(rdb.Stream).GroupsPayload()}) == nil
 }
 
 // appendEntries forwards Redis' listpacks. It falls back to XADD for those that are oversized or irregular.

@@ -42,24 +42,21 @@ func TestPutStreamAdaptsToTheNode(t *testing.T) {
 	value, err := rdb.Parse(payload)
 	must.OK(t, err)
 	for _, row := range []struct {
-		name, level string
-		limit       int64
-		appends     []string // the replies to XQ.APPEND; the last one repeats
-		want        string
+		name    string
+		limit   int64
+		appends []string // the replies to XQ.APPEND; the last one repeats
+		want    string
 	}{
-		{"level 4", "4", 1 << 20, []string{":0", ":1"}, ":0 :1 XSETID"},
-		{"level 3", "3", 1 << 20, []string{":0"}, "XADD XSETID"},
-		{"no permission", "4", 1 << 20, []string{"-NOPERM"}, "-NOPERM XADD XSETID"},
-		{"an oversized listpack", "4", commandOverhead, []string{":0"}, ":0 XADD XSETID"},
-		{"memory is freed", "4", 1 << 20, []string{":0", "-OOM", ":1"}, ":0 -OOM :1 XSETID"},
-		{"memory stays full", "4", 1 << 20, []string{":0", "-OOM"}, ":0 -OOM"},
+		{"allowed", 1 << 20, []string{":0", ":1"}, ":0 :1 XSETID"},
+		{"no permission", 1 << 20, []string{"-NOPERM"}, "-NOPERM XADD XSETID"},
+		{"an oversized listpack", commandOverhead, []string{":0"}, ":0 XADD XSETID"},
+		{"memory is freed", 1 << 20, []string{":0", "-OOM", ":1"}, ":0 -OOM :1 XSETID"},
+		{"memory stays full", 1 << 20, []string{":0", "-OOM"}, ":0 -OOM"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var seen []string
 			l := NewLoader(answeringConn(t, func(name string) string {
 				switch name {
-				case "INFO":
-					return "+millrace_level:" + row.level
 				case "XQ.APPEND":
 					seen = append(seen, row.appends[min(len(seen), len(row.appends)-1)])
 					return seen[len(seen)-1]
