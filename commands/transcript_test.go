@@ -10,15 +10,19 @@ import (
 )
 
 // The commands run in a fake cluster, with each kind of routing. With redirect they also
-// run after a replica and a leader have failed, while the second partition has no leader.
+// run after a replica and a leader have failed, or the node's own disk has stalled, while a partition has no leader.
 func TestClusterTranscripts(t *testing.T) {
-	for _, world := range []string{"proxy", "redirect", "down"} {
+	for _, world := range []string{"proxy", "redirect", "down", "stalled"} {
 		t.Run(world, func(t *testing.T) {
 			join := func(m *commands.Machine) commands.Cluster {
 				topology := commandstest.ThreeNodes()
 				if world == "down" {
 					topology.Nodes[1].State, topology.Nodes[2].State = commands.NodeDown, commands.NodeDown
 					topology.Partitions[1].Leader = 0
+				}
+				if world == "stalled" {
+					topology.Nodes[0].Stalled = true
+					topology.Partitions[0].Leader, topology.Partitions[1].Leader = 0, topology.Nodes[1].ID
 				}
 				c := commandstest.NewCluster(topology)
 				c.Machine, c.Redirect = m, world != "proxy"

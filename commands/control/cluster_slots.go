@@ -55,14 +55,14 @@ func appendSlotsEntry(n *commands.ClusterNode, b []byte) []byte {
 }
 
 // servingNodes returns the nodes to which clients should send commands for a partition, leader first. If the leader is unknown, this
-// node is listed first. Omitting the range would be worse: node-redis then throws a TypeError repeatedly, and rueidis does not wait,
-// even for a read.
+// node is listed first, unless it is stalled and another one is readable. Omitting the range would be worse: node-redis
+// then throws a TypeError repeatedly, and rueidis does not wait, even for a read.
 func servingNodes(t *commands.Topology, p *commands.ClusterPartition) []*commands.ClusterNode {
 	first := t.LeaderOf(p)
-	if first == nil {
-		first = t.Node(t.Self)
-	}
 	nodes := readableNodes(t, p)
+	if self := t.Node(t.Self); first == nil && self != nil && (!self.Stalled || len(nodes) == 0) {
+		first = self
+	}
 	if first == nil || first.Client.Port == 0 {
 		return nodes
 	}
