@@ -13,7 +13,6 @@ import (
 
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // importNode runs commands and subcommands on one node.
@@ -71,7 +70,7 @@ func TestImportKeepsEntriesThatExceedASizeLimit(t *testing.T) {
 			fmt.Sprintf("XTRIM v MAXLEN %d; XQ.SET v MAXBYTES 1000 REFUSEBYTES 1100 PERSHARD", entries+1)
 	}
 	name := strings.Repeat("n", 40)
-	const topic, belowLevel5 = "XQ.TOPIC v SHARDS 1;", "topic below level 5"
+	const topic = "XQ.TOPIC v SHARDS 1;"
 	n := newImportNode(t)
 	for i, row := range []struct{ name, fill, save, rules string }{
 		{"lines", fill(name, 50), "export", ""},
@@ -79,7 +78,7 @@ func TestImportKeepsEntriesThatExceedASizeLimit(t *testing.T) {
 		{"lines with acknowledged entries", fill(name, 50) + " ACKED; XGROUP SETID v g $", "export", ""},
 		{"lines of a topic", topic + fill(name, 50), "export", ""},
 		{"topic", topic + fill(name, 50), "backup --fast", ""},
-		{belowLevel5, topic + fill(name, 50), "backup --fast", "-xq.info"},
+		{"topic without XQ.INFO", topic + fill(name, 50), "backup --fast", "-xq.info"},
 	} {
 		n.send("FLUSHALL; ACL SETUSER ann reset on >x ~* +@all " + row.rules + ";" + row.fill)
 		file := fmt.Sprint("@", i)
@@ -92,12 +91,7 @@ func TestImportKeepsEntriesThatExceedASizeLimit(t *testing.T) {
 		if row.save == "export" && !strings.Contains(n.exits(0, line+" --dry-run"), "MAXBYTES from 1000") {
 			t.Errorf("%s: the dry run does not report the new limit", row.name)
 		}
-		to := n
-		if row.name == belowLevel5 {
-			to.addr = resptest.Hide(t, n.config.Addr, "XQ.TRIMMED")
-		}
-		out := to.exits(0, line)
-		if !n.keeps(51, out) || strings.Contains(out, "new IDs") != (row.name == belowLevel5) {
+		if out := n.exits(0, line); !n.keeps(51, out) {
 			t.Errorf("%s: %s after %s", row.name, n.send("XQ.INFO v"), out)
 		}
 		if reply := n.do("XADD", "v", "*", "f", "v"); strings.Contains(reply, "FULL") {

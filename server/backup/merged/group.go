@@ -42,16 +42,6 @@ func (t *Topic) HasRecords(group string) bool {
 	})
 }
 
-// GroupsLevel returns the feature level that the groups of the shards need.
-func (t *Topic) GroupsLevel() (level uint32) {
-	for _, s := range t.shards {
-		for _, g := range s.groups {
-			level = max(level, groups.Level(g))
-		}
-	}
-	return level
-}
-
 // placed returns a group with the position that it has once the shard is up to date.
 func (s shard) placed(versions topic.GroupVersions, settings topic.GroupSettings) *groups.Group {
 	if max(versions.Created, versions.Moved) > s.Version {

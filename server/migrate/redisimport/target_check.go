@@ -10,8 +10,6 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/internal/state/feature"
-	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/server/backup/merged"
@@ -208,7 +206,7 @@ func (c *targetCheck) stagedShards(t *merged.Topic) {
 		keys = append(keys, missingKey(stagingPrefix(t, shard)))
 	}
 	for _, key := range slices.Compact(keys) {
-		probes := []call{{"DEL", key}, {"PEXPIRE", key, invalid}, {"XQ.TRIMMED", t.Name}}
+		probes := []call{{"DEL", key}, {"PEXPIRE", key, invalid}}
 		for _, p := range append(probes, streamProbes(t.Name, key, []byte{})...) {
 			c.send(p, func(_ any, err error) error {
 				if !hasCode(err, errcode.NoPerm) {
@@ -235,38 +233,19 @@ func (c *targetCheck) topic(t *merged.Topic) {
 		return nil
 	})
 	c.probe(name, call{"XQ.TOPIC", name, invalid}, call{"XCFGSET", name, invalid}, call{"XQ.SET", name, invalid},
-		call{"XREVRANGE", name, invalid, invalid}, call{"XADD", name, invalid, "", ""}, call{"XLEN", name})
+		call{"XREVRANGE", name, invalid, invalid})
 	c.stagedShards(t)
 	if len(t.Config.Groups) > 0 {
-		c.probe(name, call{"XGROUP", "CREATE", key, "", invalid}, call{"XGROUP", "SETID", key, "", invalid},
-			call{"XGROUP", "CREATECONSUMER", key, "", ""}, call{"XQ.PAUSE", key, ""},
-			call{"XCLAIM", key, "", "", invalid, invalid}, call{"XNACK", key, "", invalid, "IDS", 1, invalid})
-	}
-	if t.GroupsLevel() >= feature.JobRecords {
-		c.jobRecords(name)
+		c.probe(name, call{"XGROUP", "CREATE", key, "", invalid}, call{"XGROUP", "SETID", key, "", invalid}, call{"XQ.PAUSE", key, ""})
 	}
 	for _, dead := range deadLetterTopics(t) {
 		c.probe(name, call{"XADD", dead, invalid, "", ""})
-	}
-	if all := t.Scheduled(); len(all) > 0 {
-		c.scheduled(name, slices.ContainsFunc(all, func(e scheduled.Entry) bool { return e.Cron != nil }))
 	}
 	if c.space != nil {
 		for s := range t.Shards {
 			c.space.needed.add(keySize{entries: s.EntryBytes()})
 		}
 	}
-}
-
-// jobRecords checks that the node can store the records of jobs, and their settings.
-func (c *targetCheck) jobRecords(name string) {
-	c.send(call{"XQ.SET", name, "GROUP", "", "HISTORY", invalid}, func(_ any, err error) error {
-		if errcode.IsBelowLevel(err) || errcode.Is(err, errcode.Syntax) {
-			return fmt.Errorf("the job records of %.200q need Millrace %s at feature level %d: %w",
-				name, feature.VersionOf(feature.JobRecords), feature.JobRecords, err)
-		}
-		return nil
-	})
 }
 
 func (c *targetCheck) scheduled(name string, withCron bool) {

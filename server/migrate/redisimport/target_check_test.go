@@ -131,28 +131,17 @@ func TestTopicImportNeedsThePermissionsThatKeepItsIDs(t *testing.T) {
 	}
 }
 
-// belowLevel5 returns the target as an import sees a node whose topics accept no foreign IDs.
-func (n *target) belowLevel5() *target {
-	old := *n
-	old.addr = resptest.Hide(n, n.addr, "XQ.TRIMMED")
-	return &old
-}
-
-func TestTopicImportKeepsOrReportsDelays(t *testing.T) {
+func TestTopicImportKeepsDelays(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "starts the program for each case")
 	n := newTarget(t)
 	n.do("XQ.SET jobs GROUP g ACKWAIT 3600000")
 	id := n.do("XADD jobs * f delayed")
 	n.do("XREADGROUP GROUP g c STREAMS jobs >; XQ.NACK jobs g c FAIL IDS 1 " + id + " DELAY 3600000")
 	must.OK(t, n.run("backup --fast --to backup"))
-	for to, early := range map[*target]bool{n: false, n.belowLevel5(): true} {
-		out, err := to.output("import --replace --from backup")
-		must.OK(t, err)
-		n.do("XADD jobs * f new")
-		read := n.do("XREADGROUP GROUP g c STREAMS jobs >")
-		if strings.Contains(read, "delayed") != early || strings.Contains(out, `"g" retries 1 job at once`) != early {
-			t.Errorf("want an early retry: %t; read %s after:\n%s", early, read, out)
-		}
+	must.OK(t, n.run("import --replace --from backup"))
+	n.do("XADD jobs * f new")
+	if read := n.do("XREADGROUP GROUP g c STREAMS jobs >"); strings.Contains(read, "delayed") || !strings.Contains(read, "new") {
+		t.Errorf("read %s", read)
 	}
 }
 
@@ -251,12 +240,7 @@ func TestImportKeepsOrReportsJobRecords(t *testing.T) {
 	if got := n.do(queries); got != want || strings.Count(got, "saved") != 3 {
 		t.Errorf("imported\n%s\nwant\n%s", got, want)
 	}
-	for line, want := range map[string]string{
-		"export --from backup --to dump.rdb":          "results, errors and progress: 3",
-		"import --replace --from backup --match jobs": `"g" loses its job history`,
-	} {
-		if out, err := n.belowLevel5().output(line); !strings.Contains(out, want) {
-			t.Errorf("%s: %s, %v", line, out, err)
-		}
+	if out, err := n.output("export --from backup --to dump.rdb"); !strings.Contains(out, "results, errors and progress: 3") {
+		t.Errorf("export: %s, %v", out, err)
 	}
 }

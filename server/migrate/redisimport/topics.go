@@ -6,18 +6,15 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/backup/merged"
 	"github.com/millrace-io/millrace/server/xq"
-	"github.com/millrace-io/millrace/streams"
 )
 
 // keyError describes why the node has rejected a plain key.
@@ -79,7 +76,7 @@ func (l *Loader) commitTopics(copies []*topicCopy, report io.Writer) (err error)
 	if err := l.wait(); err != nil {
 		return err
 	}
-	for i, step := range []func(*topicCopy) error{(*topicCopy).create, (*topicCopy).fill} {
+	for i, step := range []func(*topicCopy) error{(*topicCopy).create, (*topicCopy).restore} {
 		// A dead-letter topic can be replaced only after its queue, and must be filled before it.
 		if i > 0 {
 			slices.Reverse(copies)
@@ -92,7 +89,7 @@ func (l *Loader) commitTopics(copies []*topicCopy, report io.Writer) (err error)
 		}
 	}
 	for _, c := range copies {
-		c.describe(report)
+		fmt.Fprintf(report, "Topic %.200q: %d entries.\n", c.Name, c.Len())
 		err = errors.Join(err, l.counting(c.Name)(nil, nil), c.rejected)
 	}
 	return err
@@ -145,16 +142,10 @@ type topicCopy struct {
 	*merged.Topic
 	node   *Loader
 	staged []stagedShard
-	groups []merged.Group        // in order of last-delivered ID
-	starts []any                 // the new last-delivered IDs of the groups that the copy has passed
-	newIDs map[streams.ID]string // of the pending entries; the reply handlers own it while entries are in flight
-	// extents has the size of each shard on the node, if the topic has a size limit. The reply
-	// handlers own it too.
-	extents []extent
+	groups []merged.Group
 
-	renumbered bool   // the entries have got new IDs
-	omitted    uint64 // entries that would have revived a deleted key
-	rejected   error  // group settings that the node has rejected
+	extents  []extent // the size of each shard on the node, if the topic has a size limit
+	rejected error    // group settings that the node has rejected
 }
 
 // stagedShard holds the arguments of a shard's XQ.RESTORE.
@@ -164,11 +155,10 @@ type stagedShard struct {
 }
 
 func newTopicCopy(l *Loader, t *merged.Topic) *topicCopy {
-	c := &topicCopy{Topic: t, node: l, groups: t.Groups(), newIDs: map[streams.ID]string{}}
+	c := &topicCopy{Topic: t, node: l, groups: t.Groups()}
 	if trimsBySize(retentionIn(t.Config.Retention)) {
 		c.extents = make([]extent, t.Config.Shards)
 	}
-	slices.SortStableFunc(c.groups, func(a, b merged.Group) int { return a.State.LastID().Compare(b.State.LastID()) })
 	return c
 }
 
@@ -199,24 +189,6 @@ func (c *topicCopy) create() error {
 		return err
 	}
 	return c.do(call{"XCFGSET", c.Name, "IDMP-DURATION", c.Config.IDMP.Duration, "IDMP-MAXSIZE", c.Config.IDMP.MaxSize})
-}
-
-func (c *topicCopy) fill() error {
-	// The command has the same feature level as the restore of shards.
-	c.renumbered = hasCode(c.node.do("XQ.TRIMMED", c.Name).Err(), errcode.Err)
-	if !c.renumbered {
-		return c.restore()
-	}
-	for _, s := range c.staged { // they have only shown that the entries fit
-		if err := c.do(call{"DEL", s.staging}); err != nil {
-			return err
-		}
-		s.release()
-	}
-	if err := c.putEntries(); err != nil {
-		return err
-	}
-	return c.configure()
 }
 
 // restore configures the empty topic, and then replaces each shard at once.
@@ -289,23 +261,4 @@ func (c *topicCopy) setPolicy(g merged.Group) error {
 	c.rejected = errors.Join(c.rejected, fmt.Errorf("group %.200q of topic %.200q was imported paused, without its settings %q (%w): "+
 		"run XQ.SET with another dead-letter topic, then XQ.RESUME", g.Name, c.Name, g.Settings.Policy, err))
 	return c.do(call{"XQ.PAUSE", c.Name, g.Name})
-}
-
-func (c *topicCopy) describe(to io.Writer) {
-	if !c.renumbered {
-		fmt.Fprintf(to, "Topic %.200q: %d entries.\n", c.Name, c.Len())
-		return
-	}
-	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first run millrace cluster upgrade.\n", c.Name, c.Len()-c.omitted)
-	for _, g := range c.groups {
-		if g.Repeated > 0 {
-			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)
-		}
-		if c.HasRecords(g.Name) {
-			fmt.Fprintf(to, "  Group %.200q loses its job history, results, errors and progress.\n", g.Name)
-		}
-		if n := c.Delayed(g.Name, time.Now().UnixMilli()); n > 0 {
-			fmt.Fprintf(to, "  Group %.200q retries %s at once, without BACKOFF or DELAY.\n", g.Name, display.Count(n, "job", "jobs"))
-		}
-	}
 }
