@@ -31,7 +31,7 @@
 //	TestFailoverIsLatency      the leader is killed, and clients of other nodes get all their replies
 //	TestFollowerCatchesUp      a follower catches up over a slow link, from the log and from a snapshot
 //	TestRollingRestartIsSmooth all nodes are restarted in turn, and nothing is lost
-//	TestUpgradeFromARelease    nodes of the last release, or of -older, are upgraded one by one under load
+//	TestUpgradeFromARelease    nodes of the last release are upgraded one by one under load
 //
 //	go test ./integration/chaos -v -run Chaos -args -seed 7 -chaos-duration 1h -longest 10s -nodes 3 -partitions 4
 //	go test ./integration/chaos -run TestFailoverIsLatency -args -strict -failovers 200

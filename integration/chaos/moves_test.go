@@ -24,7 +24,7 @@ func TestChaosWhilePartitionsChange(t *testing.T) {
 // partitions on all nodes, so that their digests can be compared.
 func (r *round) keepMoving(c workload.Conn) (stop func() error, err error) {
 	if !r.cluster.moves {
-		_, _ = workload.One(c, "CONFIG", "SET", "replicas", "all") // version 0.2.0 always replicates to all nodes
+		_, _ = workload.One(c, "CONFIG", "SET", "replicas", "all") // a round may begin without a quorum
 		return func() error { return nil }, nil
 	}
 	o := r.load.Options

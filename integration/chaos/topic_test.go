@@ -7,7 +7,7 @@ import (
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 )
 
-var withTopics = flag.Bool("topics", false, "also use a topic in each round; it needs 0.4.0 or later")
+var withTopics = flag.Bool("topics", false, "also use a topic in each round")
 
 // startTopic starts the clients of a topic, if r.topics is set. stop waits until they have read everything.
 func (r *round) startTopic(c workload.Conn) (stop func() error, err error) {

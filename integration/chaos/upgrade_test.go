@@ -2,10 +2,8 @@ package chaos
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"testing"
 	"time"
 
@@ -15,27 +13,18 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
-var older = flag.String("older", node.LastRelease, "a released version, as a program or a commit ID, for the test of upgrades from it")
-
-// While clients write, the nodes are upgraded one by one from a released version, rolled back, and upgraded again. No write is lost,
+// While clients write, the nodes are upgraded one by one from the last release, rolled back, and upgraded again. No write is lost,
 // and all replicas stay identical.
 func TestUpgradeFromARelease(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "builds the release; TestRollingUpgrade of package sim simulates an upgrade")
 	parallelUnlessStrict(t)
-	current, released := node.Program(t), *older
-	if _, err := os.Stat(released); err != nil {
-		released = node.ProgramOf(t, *older)
-	}
+	current, released := node.Program(t), node.ProgramOf(t, node.LastRelease)
 	c := &cluster{t: t, net: faultnet.New(), timeout: opTimeout, program: released, partitions: max(*parts, 3)}
 	c.begin(keptOnFailure(t), *nodes, nil)
 	r := newRound(t, c, *seed)
-	if *older == node.LastRelease {
-		r.topics = true
-		if err := c.isAtLevel(feature.Newest - 1); err != nil {
-			t.Fatalf("node.LastRelease must name the version before this one: %v", err)
-		}
-	} else {
-		r.pipeliners = 0 // the first releases lack some of their commands
+	r.topics = true
+	if err := c.isAtLevel(feature.Newest - 1); err != nil {
+		t.Fatalf("node.LastRelease must name the version before this one: %v", err)
 	}
 	r.failed(r.during("upgrade, back, and upgrade again", func() (err error) {
 		conn := c.connect(0)
@@ -45,10 +34,8 @@ func TestUpgradeFromARelease(t *testing.T) {
 			return err
 		}
 		defer func() { err = errors.Join(err, stopTopic()) }()
-		if *older == node.LastRelease { // the first releases cannot move whole streams to disk
-			stopPacking := r.keepPacking()
-			defer func() { err = errors.Join(err, stopPacking()) }()
-		}
+		stopPacking := r.keepPacking()
+		defer func() { err = errors.Join(err, stopPacking()) }()
 		for turn, next := range []string{current, released, current} {
 			rng := rand.New(rand.NewPCG(*seed, uint64(turn)))
 			for _, i := range rng.Perm(len(c.members)) {

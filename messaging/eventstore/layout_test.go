@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/messaging/eventstore"
@@ -123,28 +121,6 @@ func TestLayoutIsStoredAgainAfterAFlush(t *testing.T) {
 	if err := plain.Check(t.Context()); !errors.Is(err, eventstore.ErrLayout) {
 		t.Errorf("Check returned %v", err)
 	}
-}
-
-// The script is that of release 0.7.0, with the arguments that its Append sends.
-func TestReleasedAppendFailsOnAPartitionedStore(t *testing.T) {
-	script := string(must.Get(os.ReadFile("testdata/append-0.7.0.lua"))(t))
-	onEachServer(t, func(t *testing.T, b *millrace.Broker) {
-		released := func(topic string) error {
-			keys := []string{"{" + topic + "}.events.7", topic}
-			return b.Client().Eval(t.Context(), script, keys, "0-0", "1-0", "1-0", "1-0", 2, "data", "old").Err()
-		}
-		if err := released("plain"); !errors.Is(err, redis.Nil) {
-			t.Fatalf("on a new topic, the script returned %v", err)
-		}
-		must.OK(t, (&eventstore.Store{Broker: b, Topic: "orders", Partitions: 4}).Check(t.Context()))
-		before := keysOf(t, b)
-		if err := released("orders"); !errcode.Is(err, errcode.WrongType) {
-			t.Errorf("the script returned %v", err)
-		}
-		if after := keysOf(t, b); !slices.Equal(after, before) {
-			t.Errorf("the keys changed from %q to %q", before, after)
-		}
-	})
 }
 
 // beforeSet is a hook that calls a function before SET is sent.

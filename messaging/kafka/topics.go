@@ -20,7 +20,7 @@ func (b *Broker) prepare(ctx context.Context, s *messaging.Subscription) (from k
 		return from, err
 	}
 	err = b.commitEndOffsets(ctx, s)
-	if errors.Is(err, kerr.UnknownMemberID) { // members of version 0.2.0 are running, and have not committed an offset yet
+	if errors.Is(err, kerr.UnknownMemberID) { // other members are running, and have not committed an offset yet
 		return kgo.NewOffset().AtEnd(), nil
 	}
 	return from, failure(err)

@@ -90,9 +90,7 @@ func (q *Queue) Start() {
 		subscribe := func(c *queueClient) { c.subscribe(group) }
 		roles = append(roles, subscribe, subscribe)
 	}
-	if q.ruled != nil {
-		roles = append(roles, (*queueClient).publish)
-	}
+	roles = append(roles, (*queueClient).publish)
 	for i, turn := range roles {
 		c := &queueClient{Queue: q, session: newSession(q.Connect, q.Seed, 1000+i), name: fmt.Sprint("c", i)}
 		q.work.Go(func() { c.repeat(q.over, 100*time.Millisecond, func() { turn(c) }) })

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
-	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // A Queue has a second stream, whose groups have delivery rules.
@@ -48,15 +46,7 @@ type ruledHistory struct {
 
 func (q *Queue) eventsKey() string { return q.Prefix + "ruled" }
 
-// createRules creates the groups, unless the cluster's feature level has no delivery rules.
-func (q *Queue) createRules(c Conn) error {
-	info, err := One(c, "INFO", "server")
-	_, text, _ := strings.Cut(fmt.Sprint(info), "millrace_level:")
-	level := 0
-	_, _ = fmt.Sscan(text, &level)
-	if err != nil || level < feature.Rules {
-		return err
-	}
+func (q *Queue) createRules(c Conn) (err error) {
 	q.ruled = map[string]*ruledHistory{}
 	for group, rules := range ruledGroups {
 		q.ruled[group] = &ruledHistory{acking: map[history.ID]time.Time{}}
