@@ -18,11 +18,6 @@ func awaitsUpgrade(c *Call, g *groups.Group) bool {
 	return c.Level >= feature.Rules && g.Policy().Ordered && g.Rules() == nil
 }
 
-// redriveDeletesJobs reports whether, below feature.RedriveLimits, a redrive can make retention delete a group's jobs.
-func redriveDeletesJobs(s *keyspace.StreamValue, g *groups.Group) bool {
-	return g.Policy().Deliveries > 0 && (&redriveSpace{s: s}).limits().Trims()
-}
-
 // enableRules returns a group's rules, with the behavior of the log's feature level. The caller must
 // call rulesChanged.
 func enableRules(c *Call, g *groups.Group) *groups.Rules {
@@ -85,14 +80,4 @@ func deliverInOrder(c *Call, r *readReply, o *readOptions, p *groupPosition, lim
 		n++
 	}
 	return n
-}
-
-// HasOutdatedGroups reports whether a group needs a higher feature level to be safe.
-func (m *Machine) HasOutdatedGroups() bool {
-	return m.level < feature.UpgradedRules && m.state.HasOutdated()
-}
-
-// IsOutdated reports whether g is such a group.
-func (v *View) IsOutdated(s *keyspace.StreamValue, g *groups.Group) bool {
-	return v.level < feature.UpgradedRules && (groups.NeedsUpgrade(g) || redriveDeletesJobs(s, g))
 }

@@ -122,10 +122,6 @@ func needsAnnouncement(c *Call, key []byte) bool {
 	return !known || isAssigned(s, g) && assignmentOf(c, s, g, c.Args[1], c.Args[2]).due() <= c.Now
 }
 
-func quietShardAnnounce(c *Call) bool {
-	return !slices.ContainsFunc(shardKeys(c), func(key []byte) bool { return needsAnnouncement(c, key) })
-}
-
 func runShardAnnounce(c *Call) error {
 	group, consumer := c.Args[1], c.Args[2]
 	c.Out = wire.AppendArray(c.Out, len(shardKeys(c)))
@@ -161,9 +157,4 @@ func runShardFloor(c *Call) error {
 		}
 	}
 	return appendStatuses(c)
-}
-
-func quietShardFloor(c *Call) bool {
-	floor, _ := parseID(c.Args[1])
-	return !slices.ContainsFunc(shardKeys(c), func(key []byte) bool { return watermarkOf(c.DB.TopicKey(key)).Less(floor) })
 }

@@ -34,11 +34,8 @@ func (p ownPassword) appliesTo(stored *acl.User) bool {
 	return p.overrides == "" || p.overrides == passwordsOf(stored) || stored.AnyPassword()
 }
 
-// SetOwnPassword sets a node-local password for the default user, which overrides the passwords in the
-// state. An empty password removes the override.
-func (u *Users) SetOwnPassword(password string) { u.ResumeOwnPassword(password, "") }
-
-// ResumeOwnPassword is like SetOwnPassword, with the result of PinOwnPassword from an earlier start.
+// ResumeOwnPassword sets a node-local password for the default user, which overrides the passwords in the
+// state. An empty password removes the override. overrides is from PinOwnPassword at an earlier start, or empty.
 func (u *Users) ResumeOwnPassword(password string, overrides Overridden) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -27,7 +27,7 @@ var xqJob = Parsed(Command{
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
 	Level:   feature.JobRecords,
 	History: [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}},
-	Forms:   []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew, KeepsLevel: true}},
+	Forms:   []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew}},
 	FormerCheck: func(c *Call, args [][]byte) (err error) {
 		if c.BelowLevel(feature.JobNames) {
 			_, err = parseJobSelector(args)

@@ -19,7 +19,7 @@ var xqNack = Parsed(Command{
 	Differences: "FAIL counts as a delivery attempt, SILENT does not, and FATAL prevents further attempts: without DEADLETTER, a queue parks the job. Returns a number per ID: 1 if the entry " +
 		"was released or parked, 2 if it was dead-lettered, or -1 if this consumer does not own it (the entry is unchanged). " +
 		"`DEADID`, with FATAL and one job of a work queue, names a dead letter that the worker has added itself: the job becomes `dead` without another one. " +
-		"The server does not verify that ID. The option needs 0.6, and never raises the feature level: below level 6 it is rejected, in a script as a syntax error.",
+		"The server does not verify that ID.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of entries in the PEL of the consumer group.",
 	Level: 2,
 	Arguments: []Argument{
@@ -29,7 +29,7 @@ var xqNack = Parsed(Command{
 		{Name: "dead-id", Type: "string", Token: "DEADID", Optional: true, Since: "0.6.0"},
 	},
 	History: [][2]string{{"0.6.0", "Added the `DEADID` option."}},
-	Forms:   []Form{{Name: "XQ.NACK with DEADID", Level: feature.JobRecords, Is: hasDeadID, KeepsLevel: true}},
+	Forms:   []Form{{Name: "XQ.NACK with DEADID", Level: feature.JobRecords, Is: hasDeadID}},
 	FormerCheck: func(c *Call, args [][]byte) error {
 		if c.BelowLevel(feature.JobRecords) && hasDeadID(args) {
 			return ErrSyntax

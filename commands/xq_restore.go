@@ -16,7 +16,7 @@ var xqRestore = Parsed(Command{
 	Name: "xq.restore", Syntax: "XQ.RESTORE key source serialized-value [REPLACE]", Frequent: true,
 	Summary: "Creates a stream from another stream's entries, plus serialized consumer groups and settings.",
 	Differences: "`millrace import` uses it for large streams. The value must be the DUMP of an empty stream with the last ID and counters of " +
-		"`source`. `source` is deleted. On a topic, it fills the empty shard whose hash tag `source` has, which needs feature level 5.",
+		"`source`. `source` is deleted. On a topic, it fills the empty shard whose hash tag `source` has.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the size of the value.",
 	Level: 4,
 	Forms: []Form{

@@ -30,7 +30,7 @@ var xqSchedule = ParsedAt(Command{
 	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP` and `EXCEPT` options."}},
 	Forms: []Form{
 		{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions},
-		{Name: "XQ.SCHEDULE with ONCE", Level: feature.ScheduleOnce, Is: hasOnce, KeepsLevel: true},
+		{Name: "XQ.SCHEDULE with ONCE", Level: feature.ScheduleOnce, Is: hasOnce},
 		{Name: "XQ.SCHEDULE with DEDUP", Level: feature.ScheduleDedup, Is: hasDedup, KeepsLevel: true},
 	},
 	FormerCheck: checkFormerSchedule,

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // A cut is a marker in a partition's log (cut.go). Cuts with the same name in several partitions form a consistent cut:
@@ -63,11 +61,8 @@ func ShorterCut(within, took time.Duration) time.Duration {
 	return min(max(3*took, within/2, CutWithin), maxCutWithin)
 }
 
-// LongerCut returns the time limit for the next attempt after a consistent cut has timed out, in a cluster at the given feature level.
-func LongerCut(within time.Duration, level uint32) time.Duration {
-	if level < feature.LongCuts {
-		return CutWithin
-	}
+// LongerCut returns the time limit for the next attempt after a consistent cut has timed out.
+func LongerCut(within time.Duration) time.Duration {
 	return min(4*max(within, CutWithin), maxCutWithin)
 }
 
@@ -196,7 +191,7 @@ func (c *Cuts) checkpoints(ctx context.Context, of []*Partition) ([]Checkpoint, 
 				"retry when the cluster is less busy and all partitions have a leader", within, cutTries)
 		}
 		if !slices.ContainsFunc(of, func(p *Partition) bool { return p.timeouts.lacksLeader() }) { // without a leader, a longer limit would only stall the other partitions
-			within = LongerCut(within, of[0].Level())
+			within = LongerCut(within)
 		}
 		select {
 		case <-ctx.Done():

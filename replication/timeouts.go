@@ -76,8 +76,8 @@ func (tm *timeouts) check(now time.Time) {
 	}
 }
 
-// checkLeader compares the announced leader with the leader that Raft knows. An announcement may be lost, a version 0.2.0 node may
-// announce a term that another node leads, and no message reports the loss of a leader.
+// checkLeader compares the announced leader with the leader that Raft knows. An announcement may be lost, and no message reports
+// the loss of a leader.
 func (tm *timeouts) checkLeader(now time.Time) {
 	number := tm.p.group.raft.CurrentTerm()
 	_, id := tm.p.group.raft.LeaderWithID()

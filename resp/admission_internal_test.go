@@ -20,7 +20,7 @@ func (n bareNode) Users() *commands.Users { return n.users }
 
 func nodeWith(password string) bareNode {
 	n := bareNode{users: commands.NewUsers(commandstest.Table())}
-	n.users.SetOwnPassword(password)
+	n.users.ResumeOwnPassword(password, "")
 	return n
 }
 

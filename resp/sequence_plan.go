@@ -2,7 +2,6 @@ package resp
 
 import (
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -160,7 +159,7 @@ func (p *sequencePlan) addSingle(sl *slot) bool {
 
 // stepOf returns how a command outside a transaction runs in a sequence, if it can.
 func (p *sequencePlan) stepOf(sl *slot) (step replication.Step, ok bool) {
-	cmd, canStop := sl.command, p.level >= feature.Sequences
+	cmd := sl.command
 	step = replication.Single
 	if cmd.Class == commands.Read {
 		step |= replication.Detaches
@@ -169,8 +168,8 @@ func (p *sequencePlan) stepOf(sl *slot) (step replication.Step, ok bool) {
 	case cmd.MayBlock == nil:
 		return step, true
 	case cmd.MayBlock(sl.args):
-		return step | replication.Stops, canStop && !sl.mustDismiss() && (cmd.Class == commands.Log || cmd.Has(commands.Probes))
-	case cmd.Class == commands.Log && canStop: // even without BLOCK, a group's read can take several log entries
+		return step | replication.Stops, !sl.mustDismiss() && (cmd.Class == commands.Log || cmd.Has(commands.Probes))
+	case cmd.Class == commands.Log: // even without BLOCK, a group's read can take several log entries
 		return step | replication.Stops, true
 	}
 	return step | replication.Detaches, !p.session.mayTakeSteps(sl)

@@ -123,15 +123,6 @@ func TestPipelineIsSubmittedInFewRounds(t *testing.T) {
 	}
 }
 
-func TestSequenceOfAnOlderLevelEndsBeforeACommandThatMayWait(t *testing.T) {
-	for _, waits := range []string{"blpop l 0", "xreadgroup group g c streams filtered >"} {
-		s := startPipeline(t, feature.Sequences-1, "multi; set a; exec; set b;"+waits+"; set c")
-		for _, want := range []string{"[(set a); set b]", waits, "set c"} {
-			s.run(s.submitted(want)...)
-		}
-	}
-}
-
 func TestRestOfAShortenedSequenceRunsOnce(t *testing.T) {
 	s := startPipeline(t, feature.Newest, "multi; set a; exec; blpop l 0; multi; set b; exec; set c")
 	q := s.submitted("[(set a); blpop l 0; (set b); set c]")[0]

@@ -43,7 +43,7 @@ type fixture struct {
 // usersWith returns only the default user, with the given password unless it is empty.
 func usersWith(password string) *commands.Users {
 	users := commands.NewUsers(commandstest.Table())
-	users.SetOwnPassword(password)
+	users.ResumeOwnPassword(password, "")
 	return users
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/cluster/clocks"
 	"github.com/millrace-io/millrace/server/partitions"
@@ -26,11 +25,6 @@ func newClocks(n *Node) *clocks.Monitor {
 func (no node) SyncClock(dryRun bool) ([]stats.ClockStep, error) {
 	if no.n.partitions.Follows() {
 		return nil, errors.New("READONLY a standby takes its time from the primary: run millrace cluster sync-clock there")
-	}
-	if no.n.membership != nil { // a standalone node raises its level only if it needs a step
-		if err := no.n.partitions.Allows(feature.ClockStep, "MILLRACE SYNCCLOCK"); err != nil {
-			return nil, err
-		}
 	}
 	ctx, cancel := no.n.life.untilStopped(context.Background())
 	defer cancel()

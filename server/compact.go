@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/server/partitions/compaction"
 )
 
@@ -21,9 +20,6 @@ func newCompactor(n *Node) *compaction.Compactor {
 func (no node) Compact() error {
 	if no.n.partitions.Follows() {
 		return errors.New("READONLY a standby cannot be compacted: compact the primary, and recreate the standby from a later backup")
-	}
-	if level, _ := no.n.partitions.Levels(); level < feature.SharedPacks {
-		return fmt.Errorf("compaction requires feature level %d: run millrace cluster upgrade", feature.SharedPacks)
 	}
 	ctx, cancel := no.n.life.untilStopped(context.Background())
 	defer cancel()

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster"
@@ -225,4 +226,19 @@ func TestStandbyFollowsALowerLevelUntilItsPromotion(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestClusterWithFullDisksReachesTheFloor(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "fills a disk")
+	inMixed(t, func(t *testing.T, c *mixed) {
+		c.disk.SetLimit(c.disk.Used() + 96<<20)
+		for added := 1; added > 0; time.Sleep(spaceReportDelay) {
+			added = addUntilFull(t, c.client(0), 200)
+		}
+		length := c.client(0).Must(t, "XLEN a")
+		c.stop(0, 1, 2)
+		c.run(feature.Newest, 0, 1, 2)
+		wantFloor(t, c.nodes[0])
+		c.client(0).Expect(t, fmt.Sprintf("XLEN a => ^%v$\nDEL a b => ^2$", length))
+	})
 }

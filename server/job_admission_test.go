@@ -86,30 +86,3 @@ func TestJobsFinishOnAFullDisk(t *testing.T) {
 		c.Expect(t, "SET k v => ^MISCONF"+plain(jobsWithoutSpace+scriptsWithoutSpace)+sharded(jobsWithoutSpace))
 	})
 }
-
-func TestJobCommandsBelowTheirLevel(t *testing.T) {
-	t.Parallel()
-	c := dial(t, upgradedFrom(t, 5))
-	c.Expect(t, "XGROUP CREATE s g 0 MKSTREAM\nXQ.TOPIC t SHARDS 4 KEY k\nXGROUP CREATE t g 0")
-	for _, key := range []string{"s", "t"} {
-		id := c.Must(t, "XADD "+key+" * k 1").(string)
-		c.Expect(t, strings.NewReplacer("KEY", key, "#", id, "LATER", "becomes available").Replace(`
-			XQ.SET KEY GROUP g ACKWAIT 9000000 HISTORY 1000 => LATER
-			XQ.SET KEY GROUP g ACKWAIT 9000000
-			XQ.ALTER KEY GROUP g HISTORYBYTES 9000 => LATER
-			XQ.ALTER KEY GROUP g UNSET HISTORY => LATER
-			XREADGROUP GROUP g c BLOCK 0 STREAMS KEY >
-			XQ.TOUCH KEY g c IDS 1 # PROGRESS half => LATER
-			XQ.TOUCH KEY g c IDS 1 # ERROR boom => LATER
-			XQ.NACK KEY g c FATAL IDS 1 # DEADID 7-7 => LATER
-			XQ.ACK KEY g # result => LATER
-			XQ.ABORT KEY # => LATER
-			XQ.JOB KEY g # => running
-			XQ.JOB KEY g NAME n => unknown
-			XQ.INFO KEY => parked 0]
-			MULTI
-			XACK KEY g #
-			XQ.JOB KEY g # => LATER
-			EXEC => EXECABORT`))
-	}
-}

@@ -3,16 +3,13 @@ package server
 import (
 	"bytes"
 	"fmt"
-	"net"
 	"path/filepath"
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/migrate/redisimport"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -79,26 +76,6 @@ func TestJobRecordsReachAStandby(t *testing.T) {
 		standby.nodes[0].Must(t, "MILLRACE PROMOTE")
 		standby.nodes[0].Expect(t, check)
 	})
-}
-
-func TestImportChecksTheLevelOfJobRecordsFirst(t *testing.T) {
-	t.Parallel()
-	source := start(t, newDisk())
-	recordJobs(t, dial(t, source))
-	backup := backupOf(t, source)
-	socket, err := net.Dial("tcp", upgradedFrom(t, 5).addr)
-	must.OK(t, err)
-	conn := redisconn.New(socket, patience)
-	defer conn.Close()
-	for _, key := range []string{"a", "t"} {
-		var large redisimport.LargeKeys
-		_, err := offline.ReadSaved(bytes.NewReader(backup), key, large.AddIfLarge, func(saved offline.Saved) error {
-			l := redisimport.NewLoader(conn, true)
-			defer l.Close()
-			return l.CheckBackup(saved, &large)
-		})
-		wantMentions(t, key, err, "millrace cluster upgrade", "nothing was imported")
-	}
 }
 
 func TestAckWaitOfAJobRestartsWithTheCluster(t *testing.T) {

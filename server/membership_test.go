@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -13,7 +12,6 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -374,41 +372,26 @@ func TestCopiedDirectoryStaysRejected(t *testing.T) {
 	waittest.Until(t, "it is a voter again", func() bool { return p.votersEverywhere(3) })
 }
 
-// upgradedFrom starts a cluster of one node on the directory of a version with an older feature level.
-func upgradedFrom(t *testing.T, level uint32, settings ...func(*config.Config)) *process {
-	disk := newDisk()
-	must.OK(t, live(t, disk, commandstest.TableAt(level), func(c *servertest.Client) { c.Must(t, "XADD a * f v") }))
-	servertest.MarkFrom020(t, disk)
-	return start(t, disk, append(settings, clustered(nil), servertest.InPartitions(3))...)
-}
-
 func TestJoiningNodeAdoptsTheScriptRulesOfTheCluster(t *testing.T) {
 	t.Parallel()
-	first := upgradedFrom(t, 2)
-	for _, p := range []*process{first, start(t, newDisk(), clustered(first))} {
-		dial(t, p).ExpectLines(t, "EVAL redis.call('set','z',redis.pcall('zunion',1,'{z}1','aggregate','count').err) 1 z; GET z => ERR syntax")
+	disk := newDisk()
+	must.OK(t, live(t, disk, commandstest.TableAt(2), func(c *servertest.Client) { c.Must(t, "XADD a * f v") }))
+	servertest.MarkFrom020(t, disk)
+	first := start(t, disk, clustered(nil), servertest.InPartitions(3))
+	if !start(t, newDisk(), clustered(first)).disk.Before030 {
+		t.Error("the node would replay the cluster's log by other rules")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	older, err := OpenOn(ctx, Outside{FS: newDisk(), Table: commandstest.TableAt(4)}, servertest.Config(clustered(first)), discard)
-	must.OK(t, err)
-	err = errors.Join(older.Run(ctx, func(string) { cancel() }), older.Close())
-	wantMentions(t, "the join of version 0.4.0", err, "could diverge", "start a newer version")
 }
 
-func TestDestructiveCommandsCheckLevelAndRightsFirst(t *testing.T) {
+func TestDestructiveCommandsCheckRightsFirst(t *testing.T) {
 	t.Parallel()
 	users := filepath.Join(t.TempDir(), "users.acl")
 	must.OK(t, os.WriteFile(users, nil, 0o600))
-	p := upgradedFrom(t, 1, func(c *config.Config) { c.ACLFile = users })
+	p := start(t, newDisk(), clustered(nil), servertest.InPartitions(3), func(c *config.Config) { c.ACLFile = users })
 	must.OK(t, os.WriteFile(users, []byte("user bob on"), 0o600))
 	c, id := dial(t, p), p.disk.DataDir.Node().ID
 	lines := []string{"MILLRACE MERGE 1", "MILLRACE PLACE 1 " + id, "FUNCTION LOAD x", "FUNCTION RESTORE x", "FUNCTION DELETE x", "ACL LOAD"}
-	for _, line := range lines {
-		err, _ := c.Do(t, line).(resptest.Error)
-		wantMentions(t, line, err, "millrace cluster upgrade")
-	}
-	c.ExpectLines(t, "MILLRACE UPGRADE; ACL SETUSER ann on nopass ~a +@read +del; AUTH ann x => OK")
+	c.ExpectLines(t, "XADD a * f v; ACL SETUSER ann on nopass ~a +@read +del; AUTH ann x => OK")
 	for _, line := range append(lines, "MILLRACE REMOVE "+id, "CONFIG SET replicas 1", "FLUSHALL", "FLUSHDB", "SWAPDB 0 1", "DEL a b") {
 		c.ExpectLines(t, line+" => NOPERM")
 	}

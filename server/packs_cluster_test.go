@@ -3,20 +3,14 @@ package server
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 
-	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/commands/commandstest"
-	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
@@ -460,36 +454,4 @@ func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
 	must.OK(t, packs.Flush())
 	waittest.Until(t, "it has caught up", func() bool { return c.dial(2).Do(t, "XLEN s") == int64(entries) })
 	c.wantAlone(2, 1, entries)
-}
-
-// The default must not close the way back to the version that has made a directory, or that another node runs.
-func TestNoPacksBeforeTheLevelAllowsThem(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
-	t.Parallel()
-	older := commandstest.TableAt(feature.Packs - 1)
-	for name, change := range map[string]func(*config.Config){"alone": func(*config.Config) {}, "in a cluster": clustered(nil)} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			mem, log := newDisk(), new(servertest.Log)
-			life := func(table *commands.Table, streamMemory string) *process {
-				c := servertest.Config(change, func(c *config.Config) { c.StreamMemory = streamMemory })
-				return run(t, func() (*Node, error) {
-					return OpenOn(t.Context(), Outside{FS: mem, Table: table}, c, slog.New(slog.NewTextHandler(log, nil)))
-				}).awaitReady(t)
-			}
-			p := life(older, "all")
-			servertest.AddEntries(t, dial(t, p), "s", 1, 3000)
-			must.OK(t, p.stop(t))
-			p = life(control.NewTable(), "auto")
-			dial(t, p).Must(t, "CONFIG SET maxmemory 16mb") // auto comes to 1 MiB
-			waittest.Until(t, "the log says why", func() bool {
-				return regexp.MustCompile("pack-level-too-low.*millrace cluster upgrade").MatchString(log.End())
-			})
-			if lowest, _ := p.partitions.Levels(); lowest != older.Level() || p.packs().Count > 0 {
-				t.Fatalf("level %d, %+v", lowest, p.packs())
-			}
-			dial(t, p).Must(t, "MILLRACE UPGRADE")
-			waittest.Until(t, "there are packs", func() bool { return p.packs().Count > 0 })
-		})
-	}
 }

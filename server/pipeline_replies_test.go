@@ -39,7 +39,7 @@ func wantLargeReplies(t *testing.T, c *servertest.Client, lines []string) {
 
 func TestPipelineWithLargeRepliesRunsInParts(t *testing.T) {
 	const group = "XGROUP CREATE k g 0 MKSTREAM"
-	for _, level := range []uint32{feature.Sequences, feature.Newest} {
+	for _, level := range []uint32{feature.Floor, feature.Newest} {
 		must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *servertest.Client) {
 			c.DoWords(t, "CONFIG", "SET", "client-output-buffer-limit", "normal 4mb 0 0")
 			wantLargeReplies(t, c, slices.Concat(expand("RPUSH k V", largeUnits), expand("BLPOP k 0", largeUnits)))

@@ -92,43 +92,27 @@ func TestForwardedPipelineSharesItsRoundsAndStopsAtABlockedCommand(t *testing.T)
 	}
 }
 
-func TestTransactionsShareSyncsWithoutRaisingTheLevel(t *testing.T) {
-	disk := newDisk()
-	older := commandstest.TableAt(feature.Sequences - 1)
-	must.OK(t, live(t, disk, older, func(c *servertest.Client) { c.Must(t, "XGROUP CREATE s g 0 MKSTREAM") }))
-	p := start(t, disk, servertest.InPartitions(3))
-	c := dial(t, p)
-	for _, unit := range unitsWithoutBlock {
-		wantSharedRounds(t, c, p, unit)
-	}
-	c.WantReplies(t, "RPUSH l a b; BLPOP l 0; BLPOP l 0; LLEN l", "[2 [l a] [l b] 0]")
-	must.OK(t, p.stop(t))
-	must.OK(t, live(t, disk, older, func(c *servertest.Client) { c.WantReplies(t, "XLEN s", "[400]") }))
-}
-
 func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
 	const entries, read = 140_000, "XREADGROUP GROUP g c STREAMS s >"
-	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
-		for _, create := range []string{"PING", "XQ.TOPIC s SHARDS 1"} {
-			must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *servertest.Client) {
-				c.Exchange(t, create, "XGROUP CREATE s g 0 MKSTREAM", "XQ.SET s GROUP g FILTER f wanted")
-				for range entries / 1000 {
-					c.Exchange(t, slices.Repeat([]string{"XADD s * f v"}, 1000)...)
-				}
-				c.Must(t, "XGROUP SETID s g 0")
-				replies := c.Exchange(t, servertest.LinesOf("MULTI; XADD s * f wanted; EXEC; "+read+"; XADD s * f v")...)
-				if !strings.Contains(fmt.Sprint(replies[3]), "wanted") {
-					t.Errorf("level %d, %s: got %v, want the entry", level, create, replies[3])
-				}
-				wantReply(t, c.Must(t, "XLEN s"), fmt.Sprint(entries+2))
+	for _, create := range []string{"PING", "XQ.TOPIC s SHARDS 1"} {
+		must.OK(t, live(t, newDisk(), nil, func(c *servertest.Client) {
+			c.Exchange(t, create, "XGROUP CREATE s g 0 MKSTREAM", "XQ.SET s GROUP g FILTER f wanted")
+			for range entries / 1000 {
+				c.Exchange(t, slices.Repeat([]string{"XADD s * f v"}, 1000)...)
+			}
+			c.Must(t, "XGROUP SETID s g 0")
+			replies := c.Exchange(t, servertest.LinesOf("MULTI; XADD s * f wanted; EXEC; "+read+"; XADD s * f v")...)
+			if !strings.Contains(fmt.Sprint(replies[3]), "wanted") {
+				t.Errorf("%s: got %v, want the entry", create, replies[3])
+			}
+			wantReply(t, c.Must(t, "XLEN s"), fmt.Sprint(entries+2))
 
-				replies = c.Exchange(t, "XGROUP SETID s g 0", read, "XADD s * f wanted later 1", read, "XTRIM s MAXLEN 0")[1:]
-				first, second := fmt.Sprint(replies[0]), fmt.Sprint(replies[2])
-				if !strings.Contains(first, "wanted") || strings.Contains(first, "later") || !strings.Contains(second, "later") {
-					t.Errorf("level %d, %s: a command has overtaken the read: %v", level, create, replies)
-				}
-			}))
-		}
+			replies = c.Exchange(t, "XGROUP SETID s g 0", read, "XADD s * f wanted later 1", read, "XTRIM s MAXLEN 0")[1:]
+			first, second := fmt.Sprint(replies[0]), fmt.Sprint(replies[2])
+			if !strings.Contains(first, "wanted") || strings.Contains(first, "later") || !strings.Contains(second, "later") {
+				t.Errorf("%s: a command has overtaken the read: %v", create, replies)
+			}
+		}))
 	}
 }
 

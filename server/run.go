@@ -170,14 +170,12 @@ func (n *Node) runConfigured(runCtx context.Context, wg *sync.WaitGroup) {
 	n.warnRevoked(n.live.Config())
 	wg.Go(func() { n.recordChanges(runCtx) })
 	warnRedirect(n)
-	warnLevel(n)
 	n.warnOverruled()
 	if n.membership != nil {
 		wg.Go(func() { n.membership.FollowSettings(runCtx, n.followSettings) })
 	} else {
 		wg.Go(func() { n.raiseLevel(runCtx) })
 	}
-	wg.Go(func() { warnOutdatedGroups(runCtx, n) })
 	wg.Go(func() { n.backups.Run(runCtx) })
 	wg.Go(func() { n.partitions.Packer.Run(runCtx) })
 }

@@ -2,11 +2,8 @@ package server
 
 import (
 	"cmp"
-	"context"
-	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -68,26 +65,4 @@ func warnRedirect(n *Node) {
 		n.logger.Warn("unsharded databases need routing proxy: this node serves only database 0, and rejects commands on several hash slots",
 			"code", "config-redirect-unsharded", "databases", dbs)
 	}
-}
-
-// warnLevel warns while the feature level lets scripts bypass ACL checks.
-func warnLevel(n *Node) {
-	const checksScripts = 4
-	if level, _ := n.partitions.Levels(); level < checksScripts && n.membership == nil {
-		n.logger.Warn("scripts can bypass some ACL checks below feature level 4: run millrace cluster upgrade, which prevents a rollback",
-			"code", "node-level-too-low", "feature-level", level)
-	}
-}
-
-// warnOutdatedGroups warns once if a group needs a higher feature level. Such a group may be created
-// at any time, so it checks until ctx ends.
-func warnOutdatedGroups(ctx context.Context, n *Node) {
-	_ = syncx.Until(ctx, 5*time.Second, func() bool { // fails only when the node stops
-		groups := n.collector.Streams.OutdatedGroups()
-		if groups != "" {
-			n.logger.Warn("work queues can lose or reorder jobs below feature level 5: "+
-				"run millrace cluster upgrade, which prevents a rollback", "code", "queue-level-too-low", "groups", groups)
-		}
-		return groups != ""
-	})
 }

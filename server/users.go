@@ -24,13 +24,8 @@ func (no node) LogUsers(changes ...commands.UserChange) error {
 	return no.n.partitions.LogUsers(changes...)
 }
 
-// changeOwnPassword implements CONFIG SET requirepass, which sets the default user's password on all nodes. Until all nodes support
-// replicated users, it applies to this node only.
+// changeOwnPassword implements CONFIG SET requirepass, which sets the default user's password on all nodes.
 func (n *Node) changeOwnPassword(c *config.Config) error {
-	if n.partitions.Allows(n.outside.Table.InternalLevel(commands.ChangeUsers()), "") != nil {
-		n.users.SetOwnPassword(c.RequirePass)
-		return nil
-	}
 	return n.users.ChangePassword(c.RequirePass, node{n}.LogUsers)
 }
 

@@ -113,8 +113,7 @@ func newClusterUpgrade() *cobra.Command {
 		Long: "Raise the feature level to the highest one that all nodes support, which enables the features of the new\n" +
 			"version. A cluster does this automatically one hour after all its nodes run the new version. Until the feature\n" +
 			"level is raised, each node can be rolled back to the previous version.\n\n" +
-			"A standalone node raises its feature level with this command, or when it first runs a command that its\n" +
-			"previous version did not support.",
+			"A standalone node does it automatically after an hour of uninterrupted running.",
 		Example: "  millrace cluster upgrade --addr 10.0.0.1:6379",
 		Args:    noArgs,
 	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {

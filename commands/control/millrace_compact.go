@@ -10,7 +10,7 @@ var millraceCompact = Command{
 	Name: "compact", Syntax: "MILLRACE COMPACT",
 	Summary: "Erases deleted stream entries from the pack files, snapshots and logs of all nodes.",
 	Since:   "0.6.0", Group: "cluster", Complexity: "O(N) where N is the number of keys and stream entries",
-	Differences: "Returns OK only when every node has finished; each must run 0.7 or later. Backups and the archive can still hold the " +
+	Differences: "Returns OK only when every node has finished. Backups and the archive can still hold the " +
 		"entries: see [Erasing data](../run/erase.md).",
 	Arity: 2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,

@@ -51,8 +51,9 @@ func TestOldestDataDirsOpenOnANearlyFullDisk(t *testing.T) {
 func awaitWrites(t *testing.T, addr string) {
 	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: patience})
 	defer c.Close()
-	size := must.Get(c.ConfigGet(t.Context(), "stream-node-max-bytes").Result())(t)["stream-node-max-bytes"]
-	waittest.Until(t, "the node accepts writes", func() bool { return c.Do(t.Context(), "CONFIG", "SET", "stream-node-max-bytes", size).Err() == nil })
+	waittest.Until(t, "the node accepts writes", func() bool {
+		return c.Eval(t.Context(), "return redis.call('del', KEYS[1])", []string{"absent"}).Err() == nil
+	})
 }
 
 // inMemory returns a disk with a copy of a directory.

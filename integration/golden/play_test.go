@@ -37,7 +37,7 @@ func askRaised(t *testing.T, transcript, addr string) {
 	if level < feature.JobRecords { // it gains fields
 		skipped = append(skipped, `XQ\.INFO .*`)
 	}
-	if level == feature.Rules { // jobs that ORDERBY has passed over are no longer pending
+	if level >= feature.Queues && level < feature.UpgradedRules { // jobs that ORDERBY has passed over are no longer pending
 		skipped = append(skipped, `XPENDING (topic|\{queue\}|\{rules\}).*`, `XINFO STREAM \{queue\} FULL`, `DEBUG DIGEST-VALUE .*\{queue\}.*`)
 	}
 	steps := regexp.MustCompile(`(?m)^> (` + strings.Join(skipped, "|") + `)\n.*\n(3\| .*\n)?`)

@@ -10,7 +10,6 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/integration/chaos/history"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -89,17 +88,16 @@ func TestTopicWhileShardsMove(t *testing.T) {
 	eachSize(t, func(w *world) []string { return w.playTopic(w.injectDuringMoves) })
 }
 
-// Workers and followers continue while the requests change from lists of shards to spans.
+// Workers and followers continue while the feature level rises.
 func TestTopicThroughAnUpgrade(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further simulation; see TestTopicUnderFaults")
 	t.Parallel()
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
-			w.members[0].table = commandstest.TableAt(feature.Topics)
+			w.members[0].table = commandstest.OlderTable()
 			return w.playTopic(func() error {
 				upgrade := func() error { return w.until(resumeIn, w.expect(1, "MILLRACE UPGRADE", "OK")) }
-				return workload.InOrder(sleep(2*time.Second), w.expect(1, "XQ.TRIMMED topic", "ERR"),
-					func() error { return w.run(0, commandstest.Table()) }, upgrade, sleep(2*time.Second))
+				return workload.InOrder(sleep(2*time.Second), func() error { return w.run(0, commandstest.Table()) }, upgrade, sleep(2*time.Second))
 			})
 		})
 	})

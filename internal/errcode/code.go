@@ -57,7 +57,6 @@ const (
 	DeniedKey         Code = "NOPERM No permissions to access a key"
 	EntryTooLarge     Code = "*too large to be stored*"
 	InvalidID         Code = "ERR Invalid stream ID*"
-	LayoutUnknown     Code = "*XQ.LAYOUT*"
 	MaxClients        Code = "ERR max number of clients*"
 	NeedsAckWait      Code = "ERR * need ACKWAIT"
 	NoConfigFile      Code = "*without a config file*"

@@ -11,7 +11,6 @@ import (
 const ClockTolerance = 5 * time.Second
 
 // Clocks holds how far a node's clocks are ahead of the time on which most nodes agree. Negative values mean behind.
-// Versions before 0.6.0 do not report it.
 type Clocks struct {
 	Now       time.Time `json:"now"` // by its system clock
 	System    float64   `json:"system_offset_seconds"`

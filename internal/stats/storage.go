@@ -18,7 +18,7 @@ type Log struct {
 // DiskStatus is the part of Log that the overview shows.
 type DiskStatus struct {
 	DiskFree int64  `json:"disk_free"`       // free bytes on the data directory's disk; -1 if unknown
-	DiskSize int64  `json:"disk_size"`       // 0 if unknown; version 0.2.0 does not report it
+	DiskSize int64  `json:"disk_size"`       // 0 if unknown
 	DiskLow  bool   `json:"disk_low"`        // DiskFree may be too small for the next snapshot plus the log until then
 	Refuses  bool   `json:"refuses_changes"` // the log rejects writes because it is out of disk space
 	Fsync    string `json:"fsync"`           // the fsync setting; empty if the node does not report it

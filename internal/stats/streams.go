@@ -118,8 +118,7 @@ type Group struct {
 	Shown     []Consumer // the first consumers by name
 }
 
-// Backlog returns how many entries need a consumer now, or have one. It is derived from the other
-// fields, because nodes of older versions report only those.
+// Backlog returns how many entries need a consumer now, or have one.
 func (g *Group) Backlog() int64 {
 	if g.Rules.Paused {
 		return int64(g.Queue.InFlight)
@@ -127,7 +126,7 @@ func (g *Group) Backlog() int64 {
 	return g.Lag + int64(g.Pending-g.Queue.Held-g.Queue.Parked)
 }
 
-// BacklogOf is like Group.Backlog for the fields of XQ.INFO, which lacks backlog below feature level 5.
+// BacklogOf is like Group.Backlog for the fields of XQ.INFO, which lacks backlog on a standby below feature level 5.
 func BacklogOf(field func(name string) int64) int64 {
 	g := Group{Lag: field("lag"), Pending: int(field("pending"))}
 	g.Queue = Queue{InFlight: int(field("in-flight")), Held: int(field("held")), Parked: int(field("parked"))}

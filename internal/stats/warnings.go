@@ -11,8 +11,8 @@ type GroupWarning struct {
 	Database int          `json:"database"`
 	Stream   display.Text `json:"stream"`
 	Group    display.Text `json:"group"`
-	Parked   int          `json:"parked,omitempty"`        // its parked entries
-	Outdated bool         `json:"needs_upgrade,omitempty"` // it can lose or reorder entries until the feature level is raised
+	Parked   int          `json:"parked,omitempty"` // its parked entries
+
 	// ZeroLimits names the options, separated by spaces, that make the stream delete every entry.
 	// Such a warning needs no group.
 	ZeroLimits string `json:"zero_limits,omitempty"`
@@ -47,7 +47,6 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.Group, b.Group))
 	}, func(to, from *GroupWarning) {
 		to.Parked += from.Parked
-		to.Outdated = to.Outdated || from.Outdated
 		to.HoldsCompaction = to.HoldsCompaction || from.HoldsCompaction
 		to.DisablesUnique = to.DisablesUnique || from.DisablesUnique
 		to.ReordersKey = cmp.Or(to.ReordersKey, from.ReordersKey)

@@ -63,11 +63,8 @@ func (jn *joiner) setFirstLevel(ctx context.Context, fresh bool) error {
 		return nil
 	}
 	err := c.Meta.raise(ctx, level)
-	if fresh && level >= feature.Operations {
-		err = errors.Join(err, c.Meta.Set(ctx, spreadSetting, "yes"))
-	}
-	if fresh && level >= feature.Learners {
-		err = errors.Join(err, c.Meta.Set(ctx, voterLimitSetting, "yes"))
+	if fresh {
+		err = errors.Join(err, c.Meta.Set(ctx, spreadSetting, "yes"), c.Meta.Set(ctx, voterLimitSetting, "yes"))
 	}
 	for _, g := range c.Groups.groups() {
 		err = errors.Join(err, g.Raise(level))

@@ -98,10 +98,3 @@ func TestRemovalIsTakenBackAtEachStep(t *testing.T) {
 		t.Errorf("the node was in %v partitions each time", seen)
 	}
 }
-
-func TestRemovalIsNotTakenBackWhileOlderVersionsMayCome(t *testing.T) {
-	bubble(t, func(w *world) {
-		w.grow(2)
-		wantError(w.t, w.nodes[1].Meta.CancelRemoval(w.t.Context(), 2), "level 1", "level 3")
-	})
-}

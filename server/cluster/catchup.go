@@ -2,10 +2,7 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"time"
-
-	"github.com/millrace-io/millrace/server/cluster/rpc"
 )
 
 // catchUp tracks a learner's progress in rounds. A round ends when the learner has the log entry that was last when the round began.
@@ -60,13 +57,5 @@ func (r *reconciler) progressOf(ctx context.Context, g *group, node uint64) (Pro
 	if node == r.c.o.Node {
 		return r.c.progressIn(g), nil
 	}
-	p, err := getReplicaProgress.Call(ctx, r.c.RPC, node, g.number)
-	if !errors.Is(err, rpc.ErrUnknownMethod) {
-		return p, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
-	defer cancel()
-	list, err := r.c.progress(ctx, node)
-	p, _ = of(list, g.number)
-	return p, err
+	return getReplicaProgress.Call(ctx, r.c.RPC, node, g.number)
 }

@@ -100,9 +100,6 @@ func (jn *joiner) answerJoin(ctx context.Context, from mesh.Identity, n nodeJSON
 	if err := checkLevel(jn.c.Meta.State(), n.Knows); err != nil {
 		return peersJSON{}, err
 	}
-	if err := jn.checkRules(n.Knows); err != nil {
-		return peersJSON{}, err
-	}
 	if _, err := jn.c.Meta.propose(ctx, meta.CmdJoin, n.ID, n.Addr, n.Client, n.Name); err != nil {
 		return peersJSON{}, err
 	}

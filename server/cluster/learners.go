@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
@@ -105,7 +104,7 @@ func prefer(a, b bool) int {
 // updateLearners records the permanent learners in g, the meta group.
 func (r *reconciler) updateLearners(ctx context.Context, g *group, state *meta.State) {
 	var ids []string
-	if limit := r.c.o.Host.MaxVoters(); limit > 0 && LevelOf(state) >= feature.Learners {
+	if limit := r.c.o.Host.MaxVoters(); limit > 0 {
 		for _, c := range chooseLearners(r.candidates(g, state), limit) {
 			ids = append(ids, meta.FormatID(c.ID))
 		}

@@ -2,10 +2,8 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
@@ -50,21 +48,8 @@ func (m *Meta) IsLeader() bool { return m.meta.Leads() }
 
 // Operate proposes a command that starts or ends a partition operation. See package meta.
 func (m *Meta) Operate(ctx context.Context, words ...string) error {
-	if level := LevelOf(m.State()); level < feature.Operations {
-		return fmt.Errorf("the cluster is at feature level %d, but partition operations require level %d: see millrace cluster upgrade",
-			level, feature.Operations)
-	}
 	_, err := m.propose(ctx, words...)
 	return err
-}
-
-// AllowOperations raises the log feature level of a single-node cluster if it is too low for partition operations. This is needed
-// because a standalone standby, whose own log is empty, bootstraps its cluster at the lowest level.
-func (m *Meta) AllowOperations(ctx context.Context) error {
-	if s := m.State(); LevelOf(s) >= feature.Operations || len(s.Nodes()) > 1 {
-		return nil
-	}
-	return m.raise(ctx, m.c.o.Program.MaxLevel)
 }
 
 // Spreads reports whether the cluster places replicas on a subset of its nodes by default. A cluster created by an earlier version has

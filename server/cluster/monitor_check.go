@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -55,9 +54,8 @@ func (m *Monitor) checkLinksOnce(ctx context.Context) (unconfirmed []fitness.Pai
 	}
 	reaches := func(from, to uint64) bool { return slices.Contains(results[from].Value, to) }
 	fails := func(from, to uint64) bool { return results[from].Value != nil && !reaches(from, to) }
-	isOld := func(node uint64) bool { return errors.Is(results[node].Err, rpc.ErrUnknownMethod) }
 	for p, l := range m.Assessment().Links {
-		tested := reaches(p.A, p.B) || reaches(p.B, p.A) || isOld(p.A) && isOld(p.B)
+		tested := reaches(p.A, p.B) || reaches(p.B, p.A)
 		if !tested || !l.Up() || fails(p.A, p.B) || fails(p.B, p.A) {
 			unconfirmed = append(unconfirmed, p)
 		}
@@ -73,7 +71,7 @@ func (m *Monitor) answerLinkCheck(ctx context.Context, _ mesh.Identity, callOthe
 	ctx, cancel := context.WithTimeout(ctx, pingWithin)
 	defer cancel()
 	for _, r := range checkLinks.All(ctx, m.c.RPC, m.c.Links.UpNodes(), false) {
-		if r.Err == nil || errors.Is(r.Err, rpc.ErrUnknownMethod) {
+		if r.Err == nil {
 			reached = append(reached, r.Node)
 		}
 	}
@@ -86,7 +84,7 @@ func (m *Monitor) CheckDisks(ctx context.Context) (unconfirmed []uint64) {
 	ctx, cancel := context.WithTimeout(ctx, fitness.StallAfter(m.c.o.ElectionTimeout)+time.Second)
 	defer cancel()
 	for _, r := range checkDisk.All(ctx, m.c.RPC, m.callable(), rpc.None{}) {
-		if r.Err != nil && !errors.Is(r.Err, rpc.ErrUnknownMethod) {
+		if r.Err != nil {
 			unconfirmed = append(unconfirmed, r.Node)
 		}
 	}

@@ -69,7 +69,7 @@ type Backup struct {
 	At    time.Time `json:"at"` // by the node's system clock
 	File  string    `json:"file"`
 	Bytes int64     `json:"bytes"`
-	// Skew is how far that clock is ahead of the cluster's time. It is nil before version 0.6.0.
+	// Skew is how far that clock is ahead of the cluster's time.
 	Skew *time.Duration `json:"skew,omitempty"`
 }
 

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -74,10 +73,6 @@ func (m *Meta) Remove(ctx context.Context, node uint64) error {
 
 // CancelRemoval cancels the removal of a node that has not left yet. The node must then be restarted.
 func (m *Meta) CancelRemoval(ctx context.Context, node uint64) error {
-	if level := LevelOf(m.State()); level < feature.CancelRemoval {
-		return fmt.Errorf("the cluster is at feature level %d, but canceling a node removal requires level %d: see millrace cluster upgrade",
-			level, feature.CancelRemoval)
-	}
 	_, err := m.propose(ctx, meta.CmdKeep, meta.FormatID(node))
 	return err
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/fitness"
-	"github.com/millrace-io/millrace/server/cluster/rpc"
 )
 
 const (
@@ -205,7 +203,7 @@ func (r *reports) call(ctx context.Context, node uint64, p *peerReport, own fitn
 	theirs, err := exchangeReports.Call(ctx, r.c.RPC, node, own)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err == nil || errors.Is(err, rpc.ErrUnknownMethod) {
+	if err == nil {
 		p.roundTrips.Add(time.Since(p.called))
 		r.receiveLocked(p, theirs)
 		if own.Padding != "" {

@@ -157,7 +157,7 @@ func (c *Cluster) compareStart(ctx context.Context, node uint64) {
 	}
 	met, err := lastBoot.Call(ctx, c.RPC, node, this)
 	if err != nil {
-		return // the other node is down, or runs an older version
+		return // the other node is down
 	}
 	if !serves && c.starts.lacks(met) {
 		c.o.Fatal(fmt.Errorf("node %s has seen a later start of this node than the data directory records, so the directory is outdated or a copy, "+

@@ -46,7 +46,6 @@ func UpgradedFrom(t *testing.T, level uint32) *Node {
 	older := startOn(t, server.Outside{FS: disk, Table: commandstest.TableAt(level)}, servertest.Config(three))
 	Dial(t, older).Must(t, "XADD a * f v")
 	must.OK(t, older.Stop(t))
-	servertest.MarkFrom020(t, disk)
 	return Start(t, disk, servertest.Clustered, three)
 }
 

@@ -21,7 +21,7 @@ func (s *Set) openRouter() {
 		return commands.CursorsAt(lowest, s.o.Cluster == nil)
 	}}
 	o.Modes = routing.Modes{Current: &s.Modes.routed}
-	o.TwoPhase = twoPhase{s.Broadcasts, s}
+	o.TwoPhase = s.Broadcasts
 	s.CrossSlotUse.Modes = o.Modes
 	if s.o.Cluster != nil {
 		o.Routes, o.Full, o.Rounds = s.Layout.routes, &s.Layout.refusing, s.rounds

@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing"
@@ -17,14 +16,6 @@ type broadcastNode struct {
 	routing.Broadcaster // nil on a standalone node with one partition, which prepares nothing
 	set                 *Set
 }
-
-// twoPhase implements routing.TwoPhase.
-type twoPhase struct {
-	*broadcast.Coordinator
-	set *Set
-}
-
-func (t twoPhase) Available() bool { return t.set.HasLevel(feature.AtomicBroadcasts, "") == nil }
 
 // localLock returns routing.Options.Lock for a standalone node.
 func localLock() func(context.Context) (func() bool, error) {

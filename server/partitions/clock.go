@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -20,9 +19,6 @@ func (s *Set) ReadClock() (now time.Time, steps uint32) {
 
 // StepClock logs a step of the partition's clock, and blocks until it is applied.
 func (pt *Partition) StepClock(ctx context.Context, step replication.ClockStep) error {
-	if err := pt.set.Allows(feature.ClockStep, "MILLRACE SYNCCLOCK"); err != nil {
-		return err
-	}
 	if step.By < 0 {
 		step.Note = pt.Commands().CronHorizon(step.From + replication.ClockStepWithin)
 	}

@@ -84,8 +84,5 @@ func (m *Modes) request(db int, args [][]byte) (*replication.Request, reply) {
 	return q, done
 }
 
-// Allows implements dbmode.Node.
-func (m *Modes) Allows(level uint32, what string) error { return m.set.Allows(level, what) }
-
 // UpNodes implements dbmode.Node.
 func (m *Modes) UpNodes() []uint64 { return m.set.o.Cluster.UpNodes() }

@@ -10,11 +10,6 @@ type topicsNode struct{ *Set }
 
 func (n topicsNode) Forwards() bool { return len(n.Forwarder.Clients()) > 0 }
 
-func (n topicsNode) Allows(level uint32) bool {
-	lowest, _ := n.Levels()
-	return max(lowest, n.allowed.Load()) >= level
-}
-
 func (n topicsNode) HasLeader(id replication.PartitionID) bool {
 	if n.Solo != nil {
 		return true

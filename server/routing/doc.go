@@ -32,7 +32,7 @@
 //  2. The reply to a spread request (one that runs in several partitions) is filled once, when all its parts have replied. Whatever a
 //     part has delivered is in the reply.
 //  3. A request without keys runs exactly once for each slot, or its client gets an error (everywhere.go).
-//  4. Destructive requests without keys run in the same order in all partitions (package broadcastlock). From level 7, they run
+//  4. Destructive requests without keys run in the same order in all partitions (package broadcastlock). They run
 //     in all partitions or in none (package broadcast), and may pause the router meanwhile (gate.go).
 //
 // Imported by server/partitions, server/backup/offline, server/routing/broadcast, server/routing/forward, server/routing/topics and server/partitions/reshard. Its goroutines are that of

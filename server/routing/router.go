@@ -56,8 +56,6 @@ type Options struct {
 
 // TwoPhase is the coordinator of package broadcast.
 type TwoPhase interface {
-	// Available reports whether the feature level allows Execute.
-	Available() bool
 	// Execute runs a request while the caller holds Options.Lock. It returns false if the node stops first.
 	Execute(*replication.Request) (Answer, bool)
 }

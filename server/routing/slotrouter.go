@@ -136,7 +136,7 @@ func (r *slotRouter) route(t *table, q *replication.Request) error {
 	case cmd.ScansSlots():
 		return r.routeScan(t, q)
 	case cmd.Spread != nil:
-		e := &everywhere{router: r, r: q, of: cmd.Spread, twoPhase: cmd.Spread.Destructive() && r.TwoPhase != nil && r.TwoPhase.Available()}
+		e := &everywhere{router: r, r: q, of: cmd.Spread, twoPhase: cmd.Spread.Destructive() && r.TwoPhase != nil}
 		if e.twoPhase && r.Routes == nil { // a cluster has set this before
 			q.Holds = true
 		}

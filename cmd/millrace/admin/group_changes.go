@@ -93,7 +93,7 @@ func (a *Admin) ensureQueue(ctx context.Context, stream, group string, ackWait t
 			set = append(set, "ORDERBY", display.Text(key[0]))
 		}
 		err := a.sendChange(ctx, Settings{Set: set}, stream, "GROUP", group)
-		if !errcode.Is(err, errcode.NoPerm) && !errcode.IsUnknown(err) && !errcode.IsBelowLevel(err) {
+		if !errcode.Is(err, errcode.NoPerm) && !errcode.IsUnknown(err) {
 			return err
 		}
 		a.Server.Notify(fmt.Sprintf("Warning: group %q is no work queue, so retention can delete its unfinished jobs: %v", group, err))

@@ -38,7 +38,6 @@ const (
 	IDMPByClock      = 2 // IDMP records expire by the clock instead of by entry IDs.
 	TrimDropsOldRefs = 2 // A trim with DELREF also drops the references to entries that were deleted earlier.
 	Users            = 2 // Changes to users are replicated.
-	NamedCuts        = 2 // The log can mark a consistent cut across partitions.
 
 	Commands030      = 3 // Scripts get the commands, options and RESTORE payloads that 0.3.0 added.
 	Lua030           = 3 // Scripts run with the Lua fixes of 0.3.0, with os.clock near real time, and with quotes in the shebang line.
@@ -54,16 +53,12 @@ const (
 	ACLIndirectKeys  = 3 // ACLs cover the keys that a command writes without naming them.
 	Packs            = 3 // Stream entries can move to disk.
 	SlotMigration    = 3 // Slots can move between partitions.
-	Operations       = 3 // A cluster can split, merge and place partitions.
-	CancelRemoval    = 3 // The removal of a node can be canceled.
-	ClusterSettings  = 3 // A node that supports this level applies cluster-wide settings.
 	Seal             = 3 // The state can be frozen for a demotion.
 	StallRecords     = 3 // An empty entry records that leadership was interrupted, for example by a process stall.
 
 	Rules              = 4 // Groups can have delivery rules.
 	Topics             = 4 // A stream can be a topic with shards.
 	Append             = 4 // XQ.APPEND imports a stream in pieces.
-	UnshardedDatabases = 4 // A database can be unsharded.
 	SharedPacks        = 4 // Small streams can share a pack, and packs can be rewritten.
 	RDB810             = 4 // RESTORE and FUNCTION RESTORE accept payloads of Redis 8.10.
 	RepeatedGeoOptions = 4 // A geo search accepts a repeated FROM or BY option.
@@ -72,8 +67,6 @@ const (
 	RewordedErrors     = 4 // Scripts get the error messages that 0.4.0 reworded.
 	ACLIndirectReads   = 4 // A write that returns or dead-letters data needs read access to it.
 	ImportStartsTenure = 4 // Migrated slots that arrive late restart the timeouts of the target partition.
-	LongCuts           = 4 // The name of a consistent cut can include a time limit.
-	Learners           = 4 // A learner can be permanent. An older leader would promote it.
 
 	UpgradedRules     = 5 // ORDERBY and EXCLUSIVE keep their order through failures; see groups.Rules.Upgrade.
 	ParkedJobs        = 5 // A job that must not be retried is parked if it cannot be dead-lettered.
@@ -100,7 +93,6 @@ const (
 	ZeroLimits      = 6 // MAXAGE 0 and MAXBYTES 0 need ACKED or FORCE, also in scripts and a logged XQ.ALTER.
 	MaxValues       = 6 // ORDERBY looks ahead only until enough values can deliver.
 	OrderedRereads  = 6 // A reread with EXCLUSIVE keeps the order of the jobs in flight, which decides which one has failed.
-	SmallTail       = 6 // With stream-memory auto, only the tail of the streams stays in memory.
 	AlignedFrames   = 6 // Packs can have aligned frames and zstd.
 	ColdLimits      = 6 // Logged commands can read as many cold entries as reads can.
 	WholeBlockTrim  = 6 // A trim with ~ removes only whole cold blocks.

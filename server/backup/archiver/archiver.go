@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
@@ -164,9 +163,6 @@ func (a *Archiver) updateJob(ctx context.Context) *job {
 		return nil
 	}
 	at, err := a.o.Open(c, r.Chain)
-	if err == nil {
-		err = a.o.Partitions.Allows(feature.Seal, "backup-log")
-	}
 	if err != nil {
 		a.idle.CompareAndSwap(nil, &trouble{Since: time.Now()})
 		a.idle.Store(&trouble{plain(err), a.idle.Load().Since})

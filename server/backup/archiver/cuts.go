@@ -50,8 +50,7 @@ func (j *job) cut(ctx context.Context, urgent bool) *sample {
 	s, err := j.collect(ctx, replication.NewCutName(c.limit), c.limit+askWithin)
 	took := time.Since(began)
 	if err != nil {
-		level, _ := j.o.Partitions.Levels()
-		c.limit = replication.LongerCut(c.limit, level)
+		c.limit = replication.LongerCut(c.limit)
 		c.note(err)
 		return nil
 	}

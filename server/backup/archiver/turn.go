@@ -58,7 +58,7 @@ func causeOf(trouble string) stats.ArchiveCause {
 	switch {
 	case strings.HasPrefix(trouble, errChainMissing.Error()):
 		return stats.ChainMissing
-	case strings.HasPrefix(trouble, errNoRecoveryPoint.Error()), trouble == "the partitions have not come to one moment yet": // the text of 0.3.0
+	case strings.HasPrefix(trouble, errNoRecoveryPoint.Error()):
 		return stats.NoRecoveryPoint
 	}
 	return stats.StoreFails

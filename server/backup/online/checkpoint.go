@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -79,9 +78,10 @@ func (s *summary) resharded() (withSlots int) {
 
 // takeCheckpoint returns the states of all partitions at a consistent cut, which includes all previously acknowledged writes.
 func (b *Backups) takeCheckpoint(stop <-chan struct{}) (*checkpoint, error) {
-	if b.o.Cluster != nil && !b.o.Partitions.Follows() {
-		if err := b.prepareCheckpoint(stop); err != nil {
-			return nil, err
+	// A single partition has no cut that would make the local replica catch up.
+	if b.o.Cluster != nil && !b.o.Partitions.Follows() && len(b.o.Cluster.Topology().Partitions) <= 1 {
+		if err := b.o.Partitions.Settings.LogNothing(stop); err != nil {
+			return nil, fmt.Errorf("%w: %w", err, errMinority)
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), cutWithin)
@@ -92,8 +92,7 @@ func (b *Backups) takeCheckpoint(stop <-chan struct{}) (*checkpoint, error) {
 			return m, nil
 		}
 		if err == errLate && !b.leaderless() {
-			level, _ := b.o.Partitions.Levels()
-			limit = replication.LongerCut(limit, level)
+			limit = replication.LongerCut(limit)
 		}
 		if err == nil || err == errLate {
 			if syncx.Sleep(ctx, cutRetry) {
@@ -124,18 +123,6 @@ func (b *Backups) try(ctx context.Context, limit time.Duration) (m *checkpoint, 
 		return nil, nil
 	}
 	return m, err
-}
-
-// prepareCheckpoint makes the local replica of a single-partition cluster catch up with all acknowledged writes. With several
-// partitions the consistent cut ensures that, so prepareCheckpoint only checks that the cluster's feature level supports cuts.
-func (b *Backups) prepareCheckpoint(stop <-chan struct{}) error {
-	if len(b.o.Cluster.Topology().Partitions) > 1 {
-		return b.o.Partitions.Allows(feature.NamedCuts, "a backup of several partitions")
-	}
-	if err := b.o.Partitions.Settings.LogNothing(stop); err != nil {
-		return fmt.Errorf("%w: %w", err, errMinority)
-	}
-	return nil
 }
 
 // leaderless reports whether some partition has no known leader.

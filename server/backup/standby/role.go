@@ -85,7 +85,6 @@ func (ro *Role) UseMetaGroup(group MetaGroup) { ro.meta = group }
 // MetaGroup is the Raft group in which a cluster stores its role.
 type MetaGroup interface {
 	Operate(ctx context.Context, words ...string) error
-	AllowOperations(ctx context.Context) error
 }
 
 // Observe updates the cluster role from a state of the meta group. Until the meta group records a role, the role in the data directory
@@ -146,11 +145,7 @@ func (ro *Role) MoveToCluster(ctx context.Context) error {
 	if ro.meta == nil || r.step != 0 || ro.own.Load().Format == 0 {
 		return nil
 	}
-	err := ro.meta.AllowOperations(ctx)
-	if err == nil {
-		err = ro.Change(ctx, r, nil)
-	}
-	if err != nil && ro.Get().step == 0 {
+	if err := ro.Change(ctx, r, nil); err != nil && ro.Get().step == 0 {
 		return fmt.Errorf("record the role %q in the cluster: %w", r.Role, err)
 	}
 	return nil

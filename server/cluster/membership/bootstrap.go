@@ -127,7 +127,7 @@ func (b *Bootstrap) Identity(ctx context.Context, now time.Time) (storage.Option
 	if b.Founds || !fresh {
 		return o, nil
 	}
-	o.Rules020, err = found.UsesRules020(ctx, link)
+	o.Rules020, err = found.UsesRules020()
 	if err != nil {
 		return o, fmt.Errorf("join a cluster: %w", err)
 	}

@@ -19,7 +19,7 @@ import (
 // controlWithin is how long another node may take to act on one of its clients.
 const controlWithin = 5 * time.Second
 
-// The RPCs with which operators inspect and control another node. Nodes of 0.2.0 support only getOverview and unblockClient.
+// The RPCs with which operators inspect and control another node.
 var (
 	getOverview   = rpc.Method[rpc.None, overview.Node]{Name: "membership.Overview", Stage: rpc.Serving}
 	restartNode   = rpc.Method[rpc.None, rpc.None]{Name: "membership.Restart"}

@@ -81,7 +81,7 @@ func (ob *Observer) metaLeader() overview.Leader {
 	return l
 }
 
-// overviewOf returns what is known about a node. A node that is down, is starting, or runs version 0.1.0 reports nothing itself.
+// overviewOf returns what is known about a node. A node that is down or starting reports nothing itself.
 func (ob *Observer) overviewOf(ctx context.Context, t *commands.Topology, n *commands.ClusterNode) (o overview.Node) {
 	switch {
 	case n.ID == t.Self:

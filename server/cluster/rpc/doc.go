@@ -15,13 +15,13 @@
 //  2. A handler runs only when the node has reached the Stage of its method, and only for nodes of the same cluster, unless the method
 //     is Public.
 //  3. A call to the node itself runs the handler directly, without encoding.
-//  4. The methods of released versions keep their bytes. Their wire forms, and the error texts that nodes recognize, are in legacy.go
+//  4. The methods of released versions keep their bytes. Their wire forms, and the error texts that nodes recognize, are in wire.go
 //     and nowhere else. The field names of their request and response types are part of the wire format. Each method has a golden
 //     file in the package that declares it (rpctest.Golden).
 //
 // # Wire format
 //
-// A method that legacy.go does not list uses call kind 16:
+// A method that wire.go does not list uses call kind 16:
 //
 //	request  = name, a line feed, the request as JSON
 //	response = the response as JSON

@@ -25,7 +25,7 @@ type codec struct {
 var asJSON = codec{json.Marshal, json.Unmarshal}
 
 func formOf(name string) form {
-	if f, released := legacyForms[name]; released {
+	if f, released := ownForms[name]; released {
 		return f
 	}
 	return form{kind: callNamed, prefix: name + "\n", request: asJSON, response: asJSON}
@@ -35,7 +35,7 @@ func formOf(name string) form {
 // call is not recognized.
 func methodOf(kind mesh.Kind, body []byte) (string, []byte) {
 	if kind != callNamed {
-		return legacyMethodOf(kind, body)
+		return ownMethodOf(kind, body)
 	}
 	name, request, _ := bytes.Cut(body, []byte("\n"))
 	return string(name), request

@@ -9,7 +9,7 @@
 //
 // Invariants:
 //
-//  1. Only a node that runs a Sentinel with the same master name is announced. Other nodes, including those of older versions, answer
+//  1. Only a node that runs a Sentinel with the same master name is announced. Other nodes answer
 //     the poll with an error, and count only toward the quorum.
 //  2. Each choice of a master has an epoch, and every Sentinel adopts the latest choice that it sees. A restarted node learns the
 //     choice from the others.

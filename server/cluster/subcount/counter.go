@@ -3,7 +3,6 @@ package subcount
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"sync"
 	"time"
 
@@ -23,8 +22,7 @@ const (
 	retryAfter = time.Second
 )
 
-// subscribe makes the called node send its subscription counts, and all later changes. Counts are sent only on request, because a node
-// running version 0.1.0 would log a warning for each message.
+// subscribe makes the called node send its subscription counts, and all later changes.
 var subscribe = rpc.Method[rpc.None, rpc.None]{Name: "subcount.Subscribe", Timeout: 5 * time.Second}
 
 // Counter exchanges pub/sub subscription counts between this node and the others.
@@ -183,14 +181,7 @@ func (c *Counter) reaches(node uint64) bool {
 // ask subscribes to a node's counts. It retries until the node responds or the link goes down.
 func (c *Counter) ask(ctx context.Context, node uint64) {
 	for ctx.Err() == nil && c.reaches(node) {
-		_, err := subscribe.Call(ctx, c.rpc, node, rpc.None{})
-		unsupported := errors.Is(err, rpc.ErrUnknownMethod)
-		if unsupported { // the node may have been restarted with version 0.1.0
-			c.mu.Lock()
-			c.peerLocked(node).wants = false
-			c.mu.Unlock()
-		}
-		if err == nil || unsupported {
+		if _, err := subscribe.Call(ctx, c.rpc, node, rpc.None{}); err == nil {
 			return
 		}
 		syncx.Sleep(ctx, retryAfter)

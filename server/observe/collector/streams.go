@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/observe/streamstats"
@@ -86,19 +85,6 @@ func (c *Streams) Stats(db int, key []byte) (*stats.Stream, error) {
 		}
 	}
 	return nil, err
-}
-
-// OutdatedGroups names the local groups that need a higher feature level, or returns "".
-func (c *Streams) OutdatedGroups() string {
-	found := false
-	if level, _ := c.o.Partitions.Levels(); level < c.o.Table.Level() {
-		c.o.Partitions.Inspect(func(m *commands.Machine) { found = found || m.HasOutdatedGroups() })
-	}
-	if !found {
-		return ""
-	}
-	o := c.complete(stats.StreamOptions{})
-	return overview.OutdatedGroups(c.views().GroupWarnings(o))
 }
 
 // Tracked implements recorder.Options.Streams.

@@ -100,7 +100,6 @@ var checks = []check{
 	{"backups-lost", warning, (*Report).checkArchiveLoss},
 	{"archive-late", warning, (*Report).checkArchiveLag},
 	{StandbyLate, warning, (*Report).checkStandbyLag},
-	{"queue-level-too-low", warning, (*Report).checkOutdatedGroups},
 	{"operation-stalled", warning, (*Report).checkPartitions},
 	{Late, bad, (*Report).checkLateGroups},
 	{"jobs-time-out", warning, (*Report).checkTimeouts},

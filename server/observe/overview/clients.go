@@ -11,7 +11,7 @@ import (
 type Clients struct {
 	Node  string       `json:"node"`
 	Addr  string       `json:"addr"`
-	Known bool         `json:"known"` // false if the node does not respond or runs an older version
+	Known bool         `json:"known"` // false if the node does not respond
 	List  display.Text `json:"list"`  // in the format of CLIENT LIST
 	// Seen lists when each user was last active on this node, whether or not it is still connected. A user that is not listed has not
 	// been active after Since.

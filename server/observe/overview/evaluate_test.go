@@ -118,7 +118,6 @@ func TestFindings(t *testing.T) {
 			refuse(r, overview.Facts{FewDisks: []int{0}}, 2)
 		}, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1) }},
 		{overview.Refuses, "Clients cannot write on b:1: the disk is full.", func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 1) }, func(r shop) { r.Nodes[1].DiskLow = true }},
-		{overview.Refuses, "Clients cannot write on b:1: the disk is full.", func(r shop) { r.Nodes[1].Writes, r.Nodes[1].Refuses = overview.Writes{}, true }, func(r shop) { r.Nodes[1].Writes = overview.Writes{} }}, // as version 0.2.0 reports it
 		{overview.Refuses, "No client can write: writes have been waiting to commit for 7 seconds.", func(r shop) {
 			refuse(r, overview.Facts{Oldest: 7 * time.Second}, 0)
 			refuse(r, overview.Facts{Oldest: 6 * time.Second}, 1, 2)
@@ -238,10 +237,6 @@ func TestFindings(t *testing.T) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", DisablesUnique: true}}
 		}, none},
 		{"jobs-parked", "s / g has 2 parked jobs. They failed permanently. Retry", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
-		{"queue-level-too-low", "Upgrade the remaining nodes, then run", func(r shop) {
-			r.GroupWarnings, r.Nodes[2].Version = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}}, "1"
-		}, none},
-		{"queue-level-too-low", "This affects s / g. Run millrace cluster upgrade", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Outdated: true}} }, none},
 		{overview.Importing, "The import from old is in sync. You can cut over now.", func(r shop) { addImport(r, overview.Following, 0) }, func(r shop) { addImport(r, overview.Following, 0).Silent = true }},
 		{overview.Importing, "The import from old completed at 11:01.", func(r shop) { addImport(r, overview.Moved, 59) }, func(r shop) { addImport(r, overview.Moved, 59); r.At = noon.Add(time.Minute) }},
 		{overview.DeadLetters, "dead has 17 dead letters, the latest at 11:00. Fix the cause, then redrive them. Delete those that are obsolete.", func(r shop) { deadLetters(r, time.Hour) }, func(r shop) { deadLetters(r, 25*time.Hour) }},

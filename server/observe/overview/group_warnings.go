@@ -7,30 +7,6 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
-// OutdatedGroups names the groups that need a higher feature level, or returns "" if there are none.
-func OutdatedGroups(all []stats.GroupWarning) string {
-	var list []string
-	for _, w := range all {
-		if w.Outdated {
-			list = append(list, inDatabase(groupName(w.Stream, w.Group), w.Database))
-		}
-	}
-	return firstNames(list)
-}
-
-func (r *Report) checkOutdatedGroups() {
-	if groups := OutdatedGroups(r.GroupWarnings); groups != "" {
-		next := "Run millrace cluster upgrade, also on a standalone node."
-		if slices.ContainsFunc(r.Nodes, r.runsOtherVersion) {
-			next = "Upgrade the remaining nodes, then run millrace cluster upgrade."
-		}
-		r.add(Finding{
-			About: "Work queues", Says: "can lose or reorder jobs below feature level 5",
-			More: "This affects " + groups + ". " + next + " It prevents a rollback.",
-		})
-	}
-}
-
 func (r *Report) checkZeroLimits() {
 	for _, w := range r.GroupWarnings {
 		if w.ZeroLimits != "" {

@@ -71,9 +71,6 @@ func (r *Report) checkWrites() {
 		}
 		w := n.Writes
 		w.ToFree = 0 // nodes with the same reason share a finding
-		if n.Refuses && w.State == writesUnknown {
-			w = WritesOf(&Facts{DiskFull: true}) // version 0.2.0 reports only Refuses
-		}
 		if !w.Refused() || w.State == WritesNoLeader || w.State == WritesStandby {
 			continue
 		}

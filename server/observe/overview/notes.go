@@ -46,19 +46,11 @@ func (r *Report) trimmedKeysNote() string {
 
 // upgradeGains says what the newest feature level would change on a node, or returns "" if it has that level.
 func upgradeGains(n *Node) string {
-	switch {
-	case n.Level == 0: // unknown
-	case n.Level < feature.SmallTail:
-		return "stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. " +
-			"The upgrade prevents a rollback, and cold entries have only one copy on disk: take a backup first."
-	case n.Level < feature.JobNames:
-		return "unique jobs and compaction are available, a delayed job can be found and cancelled by its name after it is due, " +
-			"queues work around damaged entries, and flushes are atomic across partitions. The upgrade prevents a rollback: take a backup first."
-	case n.Level < feature.Newest:
-		return "the fixes and features of level " + display.Number(int64(feature.Newest)) + " apply, which the manual lists under feature levels. " +
-			"The upgrade prevents a rollback: take a backup first."
+	if n.Level == 0 || n.Level >= feature.Newest { // 0 is unknown
+		return ""
 	}
-	return ""
+	return "the fixes and features of level " + display.Number(int64(feature.Newest)) + " apply, which the manual lists under feature levels. " +
+		"The upgrade prevents a rollback: take a backup first."
 }
 
 // hasOnlyReplica reports whether some partition exists only on that node.

@@ -19,11 +19,9 @@ func TestNotesAreNotWarnings(t *testing.T) {
 	}{
 		"current level":           {node: overview.Node{Level: feature.Newest}},
 		"any lower level":         {node: overview.Node{Level: feature.Newest - 1}, want: "millrace cluster upgrade"},
-		"previous level":          {node: overview.Node{Level: 6}, want: "cancelled by its name"},
 		"limit on keys":           {warnings: []stats.GroupWarning{{Stream: "s", TrimsKeys: "MAXAGE"}}, want: "compacted stream s has MAXAGE"},
 		"unknown level":           {},
-		"older level":             {node: overview.Node{Level: 5}, want: "millrace cluster upgrade"},
-		"older level in cluster":  {node: overview.Node{Level: 5}, voters: []string{"a"}},
+		"older level in cluster":  {node: overview.Node{Level: feature.Floor}, voters: []string{"a"}},
 		"one copy":                {node: overview.Node{ColdEntries: cold}, want: "Set backup-to"},
 		"one replica":             {node: overview.Node{ColdEntries: cold}, voters: []string{"a"}, want: "Set backup-to"},
 		"two replicas":            {node: overview.Node{ColdEntries: cold}, voters: []string{"a", "b"}},

@@ -55,15 +55,14 @@ type Node struct {
 	// Known is true if the node has reported the metrics below.
 	Known bool `json:"known"`
 
-	Level uint32 `json:"level,omitempty"` // the feature level in effect; not reported before version 0.6.0
+	Level uint32 `json:"level,omitempty"` // the feature level in effect
 
 	stats.DiskStatus
 	Memory    int64  `json:"memory"`
 	MaxMemory int64  `json:"max_memory"`
 	MemoryLow bool   `json:"memory_low"`
-	Writes    Writes `json:"writes"` // whether clients can write; not reported by version 0.2.0
-	// RefusedSince is when the node started refusing writes. It is zero if the node accepts writes or, like version 0.2.0, does not
-	// report the time.
+	Writes    Writes `json:"writes"` // whether clients can write
+	// RefusedSince is when the node started refusing writes. It is zero if the node accepts writes.
 	RefusedSince time.Time           `json:"writes_refused_since,omitzero"`
 	Differing    int                 `json:"replicas_differing"`
 	SaveFailed   bool                `json:"snapshot_failed"`
@@ -110,7 +109,7 @@ type Leader struct {
 	Partition int               `json:"partition"`
 	Node      string            `json:"node"`   // empty if there is no leader
 	Behind    map[string]uint64 `json:"behind"` // replication lag in log entries, by node ID
-	Voters    []string          `json:"voters"` // the nodes that count toward the quorum; empty if the node does not report them
+	Voters    []string          `json:"voters"` // the nodes that count toward the quorum; empty if unknown
 	// Learners are the nodes whose replicas have no vote because of max-voters.
 	Learners []string `json:"learners,omitempty"`
 

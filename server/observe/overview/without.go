@@ -241,8 +241,7 @@ func (r *Report) quorums() (all []*Leader) {
 	return all
 }
 
-// voters returns the nodes that count toward the quorum. Version 0.2.0 does not report them, in which case all joined nodes are
-// assumed to be voters.
+// voters returns the nodes that count toward the quorum. While they are unknown, all joined nodes count.
 func (r *Report) voters(g *Leader) (ids []string) {
 	if len(g.Voters) > 0 {
 		return g.Voters

@@ -154,7 +154,7 @@ func TestRestart(t *testing.T) {
 			refuse(r, overview.Facts{DiskFull: true}, 1, 2)
 			refuse(r, overview.Facts{FewDisks: []int{0}}, 0)
 		}, "No client can write: the disk is full on b:1 and c:1. Do not restart any running node: b:1 and c:1 have no disk space for their log."},
-		{"as version 0.2.0 reports it, without voters", func(r shop) { r.Meta.Voters, r.Leaders[0].Voters, r.Leaders[1].Voters = nil, nil, nil }, "Any node can be restarted now, one at a time."},
+		{"unknown voters", func(r shop) { r.Meta.Voters, r.Leaders[0].Voters, r.Leaders[1].Voters = nil, nil, nil }, "Any node can be restarted now, one at a time."},
 	} {
 		if got := newShop(row.state).Restart(); got != row.says {
 			t.Errorf("%s: %q, want %q", row.name, got, row.says)

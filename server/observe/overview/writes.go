@@ -39,7 +39,7 @@ const (
 	WritesReady    WriteState = "ready"     // clients can write
 )
 
-// writesUnknown is the state of a node that is down, is starting, or runs an older version.
+// writesUnknown is the state of a node that is down or starting.
 const writesUnknown WriteState = ""
 
 const (

@@ -63,7 +63,6 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		report(name, stats.GroupWarning{
 			Parked:       g.Parked(),
-			Outdated:     z.view.IsOutdated(s, g),
 			HeldLimit:    heldLimit(z.view, s, g),
 			ReordersKey:  reorderedKey(s, g.Policy()),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),

@@ -31,8 +31,6 @@ const (
 var (
 	rewrite = rpc.Method[rpc.None, []uint32]{Name: "compaction.Rewrite", Timeout: phaseWithin, Stage: rpc.Serving}
 	purge   = rpc.Method[rpc.None, []uint32]{Name: "compaction.PurgeWithLog", Timeout: phaseWithin, Stage: rpc.Serving}
-	// purge060 is only served. Version 0.6.0 would answer it without erasing its log.
-	purge060 = rpc.Method[rpc.None, []uint32]{Name: "compaction.Purge", Timeout: phaseWithin, Stage: rpc.Serving}
 )
 
 var errChanging = errors.New("nodes, partitions or leaders are changing: check millrace cluster status")
@@ -59,9 +57,7 @@ func New(set *partitions.Set) *Compactor { return &Compactor{set: set, running: 
 func (c *Compactor) Join(peers *rpc.Peers, cluster Cluster) {
 	c.peers, c.cluster = peers, cluster
 	rewrite.Handle(peers, func(ctx context.Context, _ mesh.Identity, _ rpc.None) ([]uint32, error) { return c.rewrite(ctx) })
-	servePurge := func(ctx context.Context, _ mesh.Identity, _ rpc.None) ([]uint32, error) { return c.purge(ctx) }
-	purge.Handle(peers, servePurge)
-	purge060.Handle(peers, servePurge)
+	purge.Handle(peers, func(ctx context.Context, _ mesh.Identity, _ rpc.None) ([]uint32, error) { return c.purge(ctx) })
 }
 
 // Run erases the entries that were deleted before the call. It purges even after a failed rewrite,
@@ -91,9 +87,6 @@ func (c *Compactor) runInCluster(ctx context.Context) error {
 	rewritten := before.rewriteAll(ctx, func() []result { return rewrite.All(ctx, c.peers, before.nodes, rpc.None{}) })
 	purged := purge.All(ctx, c.peers, before.nodes, rpc.None{})
 	for _, r := range slices.Concat(rewritten, purged) {
-		if errors.Is(r.Err, rpc.ErrUnknownMethod) {
-			return fmt.Errorf("node %s runs a version before 0.7.0: upgrade it", commands.NodeID(r.Node))
-		}
 		if r.Err != nil {
 			return fmt.Errorf("node %s: %w", commands.NodeID(r.Node), r.Err)
 		}

@@ -13,7 +13,6 @@ import (
 func TestCallsKeepTheirWireFormat(t *testing.T) {
 	rpctest.Golden(t, rewrite, rpc.None{}, []uint32{0, 2})
 	rpctest.Golden(t, purge, rpc.None{}, []uint32{0, 1, 2})
-	rpctest.Golden(t, purge060, rpc.None{}, []uint32{0, 1, 2})
 }
 
 func TestEveryReplicaMustBeCovered(t *testing.T) {

@@ -46,7 +46,7 @@ func (r *Resharder) CheckSplit(ctx context.Context, partition, slot int) (warnin
 	examples := map[string]string{}
 	for _, a := range brokenBy.All(ctx, r.RPC, state.Holders(new(meta.Partition)), plannedSplit{p.Range, uint16(slot)}) {
 		if a.Err != nil {
-			warnings = append(warnings, fmt.Sprintf("The clients of node %s were not checked: it is down, or runs an older version.", meta.FormatID(a.Node)))
+			warnings = append(warnings, fmt.Sprintf("The clients of node %s were not checked: it does not respond.", meta.FormatID(a.Node)))
 		}
 		maps.Copy(examples, a.Value)
 	}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
@@ -59,7 +58,7 @@ func (r *Resharder) RunRebalancer(ctx context.Context) {
 	p.placeNewCluster(ctx)
 	syncx.EveryTick(ctx, time.Second, func() {
 		r.CrossSlotUse.Turn(time.Now())
-		if r.Meta.IsLeader() && cluster.LevelOf(r.Meta.State()) >= feature.SlotMigration && !r.Replicas.Follows() {
+		if r.Meta.IsLeader() && !r.Replicas.Follows() {
 			p.rebalance(ctx)
 		}
 	})

@@ -8,7 +8,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
@@ -105,12 +104,10 @@ func (p *Packer) obstacle(c *config.Config, sums keyspace.StreamSums) string {
 		return strings.ReplaceAll((*err).Error(), "\n", "; ")
 	}
 	free, err := p.o.Disk.Free()
-	switch level, _ := p.o.Node.Levels(); {
+	switch {
 	case sums.Recent < c.MaxMemory/8:
 	case err == nil && free < p.reserve():
 		return fmt.Sprintf("the disk has %s free, and %s are reserved for the log", display.Bytes(free), display.Bytes(p.reserve()))
-	case level < feature.SharedPacks:
-		return fmt.Sprintf("the feature level is %d; run millrace cluster upgrade", level)
 	case c.StreamMemoryBytes() > 0:
 		return "stream-memory is " + c.StreamMemory
 	}

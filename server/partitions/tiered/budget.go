@@ -1,12 +1,9 @@
 package tiered
 
 import (
-	"errors"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/machine"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -73,25 +70,17 @@ func memoryOfMachine() int64 {
 // recentPart returns the part of the memory budget that is for recent stream entries rather than the cache.
 func recentPart(budget int64) int64 { return budget - budget/cachePart }
 
-// movable returns the memory of the entries that the feature level allows to move to disk.
-func (p *Packer) movable(sums keyspace.StreamSums) int64 {
-	if lowest, _ := p.o.Node.Levels(); lowest < feature.SharedPacks {
-		return sums.Sealed
-	}
-	return sums.Recent
-}
-
 // updateBudget computes the memory budget for stream entries, and sets the store's cache size and write throttling accordingly.
 func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget int64) {
 	c := p.o.Live.Config()
-	budget, all := budgetOf(c, p.o.Node.Dataset()-p.movable(sums), sums.Cold*idleBytes+sums.Blocks*refBytes)
+	budget, all := budgetOf(c, p.o.Node.Dataset()-sums.Recent, sums.Cold*idleBytes+sums.Blocks*refBytes)
 	if c.StreamMemoryBytes() == 0 && (p.underPressure(now) || p.crowdsIndex(sums)) {
 		budget = max(budget/4, minBudget)
 	}
 	budget = min(budget, p.diskBudget(c, sums))
 	budget = p.reduceToTail(c, sums, budget)
 	p.store.cache.resize(budget/cachePart, memoryLimit(c))
-	pace, over := Gentle, p.movable(sums)+p.store.Unwritten()-p.tail.surplus-budget
+	pace, over := Gentle, sums.Recent+p.store.Unwritten()-p.tail.surplus-budget
 	// Only what this node can write counts. The leader of another partition may have a larger budget.
 	p.farBehind.Store(min(over, p.store.Unwritten()) > min(max(budget, TailBytes), 2*maxBehind, memoryLimit(c)/8))
 	switch {
@@ -107,7 +96,7 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 		p.behind.CompareAndSwap(0, now.UnixNano())
 	}
 	var warn bool
-	switch held := p.checkLevel(c); {
+	switch {
 	case all && (sums.Packs == 0 || fitsIntoMemory(c, p.o.Node.Dataset()+sums.PackSize+sums.Blocks*unpackedOverhead)):
 		budget = 0
 	case all:
@@ -115,13 +104,6 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 		if !p.warned {
 			p.o.Logger.Warn("streams do not fit in memory; cold entries stay on disk, as with stream-memory auto", "code", "pack-memory-exceeded")
 		}
-	case held != nil:
-		warn = sums.Sealed > budget
-		if warn && !p.warned {
-			p.o.Logger.Warn("tiered storage is not available yet; cold entries stay in memory", "code", "pack-level-too-low",
-				"why", strings.TrimPrefix(held.Error(), "ERR "))
-		}
-		budget = 0
 	}
 	p.warned = warn
 	p.unpacks.Store(all && budget == 0)
@@ -144,19 +126,3 @@ func (p *Packer) crowdsIndex(sums keyspace.StreamSums) bool {
 	limit := p.o.Memory.Max()
 	return sums.Indexing > 0 && limit > 0 && p.o.Memory.Used() > limit/4*3
 }
-
-// checkLevel returns an error if the log feature level does not allow tiered storage yet. On a standalone node, only an explicit
-// stream-memory size raises the level: the default, auto, must not silently prevent a downgrade.
-func (p *Packer) checkLevel(c *config.Config) error {
-	switch lowest, _ := p.o.Node.Levels(); {
-	case lowest >= feature.Packs:
-		return nil
-	case !p.o.Standalone:
-		return p.o.Node.Allows(feature.Packs, "stream-memory")
-	case c.StreamMemoryBytes() == 0:
-		return errOlderDataDir
-	}
-	return nil
-}
-
-var errOlderDataDir = errors.New("the data directory is at an older feature level: run millrace cluster upgrade")

@@ -24,7 +24,7 @@ func (p *Packer) diskBudget(c *config.Config, sums keyspace.StreamSums) int64 {
 	if c.StreamMemory != config.StreamMemoryAuto {
 		return math.MaxInt64
 	}
-	other := p.o.Node.Dataset() - p.movable(sums)
+	other := p.o.Node.Dataset() - sums.Recent
 	budget := p.o.Node.SnapshotSpace()/DiskCopies - other
 	if sums.Packs > 0 {
 		budget /= 2
@@ -55,7 +55,7 @@ func (p *Packer) reserve() int64 { return p.o.Disk.LogReserve(p.o.Live.Config())
 
 // Needs returns the free disk space that is required to write packs, or 0 if no packs are expected soon.
 func (p *Packer) Needs() int64 {
-	if budget, sums := p.budget.Load(), p.sums(); budget == 0 || sums.Packs == 0 && p.movable(sums) < budget/2 {
+	if budget, sums := p.budget.Load(), p.sums(); budget == 0 || sums.Packs == 0 && sums.Recent < budget/2 {
 		return 0
 	}
 	return p.reserve()

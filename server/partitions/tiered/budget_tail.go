@@ -1,7 +1,6 @@
 package tiered
 
 import (
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -33,8 +32,7 @@ type tail struct {
 
 // reduceToTail returns the part of the available memory that the node uses for stream entries.
 func (p *Packer) reduceToTail(c *config.Config, sums keyspace.StreamSums, available int64) int64 {
-	level, _ := p.o.Node.Levels()
-	if level < feature.SmallTail || c.StreamMemory != config.StreamMemoryAuto {
+	if c.StreamMemory != config.StreamMemoryAuto {
 		p.tail = tail{}
 		return available
 	}

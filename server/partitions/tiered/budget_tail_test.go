@@ -34,11 +34,9 @@ func (n *node) addSteadily(mib, streams int, options string) {
 func TestAutoKeepsOnlyATail(t *testing.T) {
 	for _, c := range []struct {
 		setting string
-		older   bool
 		packs   bool
-	}{{"auto", false, true}, {"auto", true, false}, {"100mb", false, false}, {"all", false, false}} {
+	}{{"auto", true}, {"100mb", false}, {"all", false}} {
 		withLargeNode(t, c.setting, func(t *testing.T, n *node) {
-			n.beforeTail.Store(c.older)
 			n.addSteadily(48, 1, "")
 			if sums := n.replica.Sums(); (sums.Recent <= tiered.TailBytes) != c.packs || (sums.Packs > 0) != c.packs {
 				t.Errorf("%+v: %+v", c, sums)
@@ -87,13 +85,12 @@ func TestStreamsThatAreWrittenInTurnGetFewerBlocks(t *testing.T) {
 	}
 }
 
-func TestUpgradeDoesNotDelayWrites(t *testing.T) {
-	withLargeNode(t, "auto", func(t *testing.T, n *node) {
-		n.beforeTail.Store(true)
+func TestSwitchToAutoDoesNotDelayWrites(t *testing.T) {
+	withLargeNode(t, "1gb", func(t *testing.T, n *node) {
 		n.addSteadily(200, 1, "")
 		n.writeDelay.Store(int64(100 * time.Millisecond))
 		defer time.Sleep(time.Minute) // for the last write
-		n.beforeTail.Store(false)
+		must.OK(t, n.live.Set([][2]string{{"stream-memory", "auto"}}))
 		for began := time.Now(); n.Used() > tiered.TailBytes; time.Sleep(10 * time.Millisecond) {
 			if n.prefetched("XADD s0 * f v").Load != nil || n.store.Overfull() || time.Since(began) > time.Minute {
 				t.Fatalf("after %v, %d bytes are in memory, and %d are queued", time.Since(began), n.Used(), n.store.Unwritten())

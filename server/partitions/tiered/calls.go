@@ -22,13 +22,13 @@ var (
 // prefetchPacks makes the called node load the packs for commands that are about to be logged.
 var prefetchPacks = rpc.Method[prefetchRequest, rpc.None]{Name: "tiered.Prefetch", Timeout: time.Second}
 
-// damagedRanges returns the parts of a pack's entries that the called node cannot read. Version 0.6.0 lacks it.
+// damagedRanges returns the parts of a pack's entries that the called node cannot read.
 var damagedRanges = rpc.Method[packs.Key, damageResponse]{Name: "tiered.DamagedRanges", Timeout: time.Minute}
 
 // lostWithin allows for reading a whole disk. A lost link is noticed sooner.
 const lostWithin = 24 * time.Hour
 
-// The steps of MILLRACE LOST on each node. Version 0.7.0 lacks them.
+// The steps of MILLRACE LOST on each node.
 var (
 	listLost    = rpc.Method[listRequest, []groupLosses]{Name: "tiered.ListLost", Timeout: lostWithin, Stage: rpc.Serving}
 	dropLost    = rpc.Method[dropRequest, rpc.None]{Name: "tiered.DropLost", Timeout: lostWithin, Stage: rpc.Serving}

@@ -3,7 +3,6 @@ package tiered
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -125,9 +124,6 @@ func (p *Packer) DropLost(ctx context.Context, sc Scope, digest string) (entries
 	}
 	return list.Entries, cmp.Or(syncx.Map(sc.nodes(), func(node uint64) error {
 		_, err := salvageStep.call(ctx, p, sc, node, rpc.None{})
-		if errors.Is(err, rpc.ErrUnknownMethod) { // a node of 0.7.0 salvages in the background
-			return nil
-		}
 		return err
 	})...)
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
@@ -93,9 +92,6 @@ func (p *Packer) dropOwn(ctx context.Context, q dropRequest) (none rpc.None, err
 	}
 	if q.DryRun {
 		return none, nil
-	}
-	if err := p.o.Node.Allows(feature.LostJobs, "MILLRACE LOST DROP"); err != nil {
-		return none, err
 	}
 	if err := p.drop(ctx, runs); err != nil {
 		return none, err

@@ -7,7 +7,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -187,9 +186,6 @@ func (p *Packer) trackLosses(ctx context.Context) {
 
 // salvage moves the intact blocks of a survey to new packs, in the partitions that this node leads.
 func (p *Packer) salvage(ctx context.Context, s *survey) {
-	if level, _ := p.o.Node.Levels(); level < feature.SharedPacks {
-		return
-	}
 	w := &rewriter{Packer: p}
 	for r, plan := range s.salvage {
 		for len(plan) > 0 && r.partition.Leads() && ctx.Err() == nil && plan[0].bytes <= p.o.Node.CopySpace().Rewrite {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/pacer"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -30,10 +29,8 @@ const (
 type Node interface {
 	// Dataset returns the total size of all replicas' data, in bytes.
 	Dataset() int64
-	// Levels returns the lowest and highest feature level of the replicas' logs. Allows returns an error if the logs may not use a
-	// level yet.
+	// Levels returns the lowest and highest feature level of the replicas' logs.
 	Levels() (lowest, highest uint32)
-	Allows(level uint32, what string) error
 	// PacksInTransit reports whether packs that no snapshot references may be in use, by a migration batch or a closed replica.
 	PacksInTransit() bool
 	// Snapshotting reports whether a snapshot is being written.
@@ -195,7 +192,7 @@ func (p *Packer) runOnce(ctx context.Context) (more bool) {
 // recent entries exceed their part of the memory budget, and stops when 1/packedPart of that part is free.
 func (p *Packer) owed(sums keyspace.StreamSums, budget int64) int64 {
 	limit, packed := recentPart(budget), p.packed()
-	over := p.movable(sums) - p.tail.surplus - limit
+	over := sums.Recent - p.tail.surplus - limit
 	owed := over + limit/packedPart
 	if p.until <= packed && over > 0 {
 		p.until = packed + min(owed, p.diskSpace())
@@ -208,9 +205,9 @@ func (p *Packer) owed(sums keyspace.StreamSums, budget int64) int64 {
 // half the average size, because the leaders of larger ones will free the memory.
 func (p *Packer) pack(ctx context.Context, sums keyspace.StreamSums) (more bool, err error) {
 	var largest *Replica
-	least := p.movable(sums) / int64(2*len(p.all()))
+	least := sums.Recent / int64(2*len(p.all()))
 	for _, r := range p.all() {
-		if bytes := p.movable(r.Sums()); r.partition.Leads() && bytes >= least {
+		if bytes := r.Sums().Recent; r.partition.Leads() && bytes >= least {
 			largest, least = r, bytes
 		}
 	}
@@ -236,14 +233,11 @@ func (p *Packer) propose(ctx context.Context, r *Replica, all [][][]byte) error 
 	if len(all) == 0 {
 		return nil
 	}
-	err := p.o.Node.Allows(feature.Packs, "stream-memory")
-	if err == nil {
-		requests := make([]*replication.Request, len(all))
-		for i, args := range all {
-			requests[i] = &replication.Request{Args: args}
-		}
-		err = r.partition.Propose(ctx, requests...)
+	requests := make([]*replication.Request, len(all))
+	for i, args := range all {
+		requests[i] = &replication.Request{Args: args}
 	}
+	err := r.partition.Propose(ctx, requests...)
 	if err != nil && !p.failed.Load() && ctx.Err() == nil {
 		p.o.Logger.Error("cannot move cold entries between memory and disk", "code", "pack-write-failed", "err", err)
 	}

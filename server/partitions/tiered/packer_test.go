@@ -15,7 +15,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
@@ -44,7 +43,6 @@ type node struct {
 	replica   *tiered.Replica
 	packer    *tiered.Packer
 
-	beforeTail atomic.Bool  // the packer is told of a level below feature.SmallTail
 	writeDelay atomic.Int64 // of each write to the disk
 }
 
@@ -100,7 +98,6 @@ func (n *node) Snapshots() ([]snapshot.Info, bool)    { return n.snapshots, true
 func (*node) Leads() bool                             { return true }
 func (*node) Serving() bool                           { return true }
 func (*node) Dataset() int64                          { return 0 }
-func (*node) Allows(uint32, string) error             { return nil }
 func (*node) PacksInTransit() bool                    { return false }
 func (*node) CopySpace() tiered.Space                 { return tiered.UnlimitedSpace() }
 func (*node) PackSpace() int64                        { return 1 << 40 }
@@ -109,12 +106,7 @@ func (*node) Free() (int64, error)                    { return 1 << 40, nil }
 func (n *node) LogReserve(*config.Config) int64       { return n.reserve }
 func (n *node) Reachable() []uint64                   { return n.peers }
 
-func (n *node) Levels() (lowest, highest uint32) {
-	if n.beforeTail.Load() {
-		return feature.SmallTail - 1, table.Level()
-	}
-	return table.Level(), table.Level()
-}
+func (*node) Levels() (lowest, highest uint32) { return table.Level(), table.Level() }
 
 func (n *node) Commands() (v *commands.View) {
 	n.WithWriteLock(func() { v = n.machine.View() })

@@ -6,7 +6,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/pacer"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/streams"
@@ -112,7 +111,7 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 		defer w.store.pacer.Hurry(pacer.Rewriting)()
 	}
 	began, run := time.Now(), w.store.pacer.Begin(pacer.Rewriting)
-	toMemory := w.rewritesToMemory(now)
+	toMemory := now.unpacks
 	plans, sparse := w.plan(now, w.isGentle(&run))
 	planning := time.Since(began)
 	run.Count(planning)
@@ -149,12 +148,6 @@ func (w *rewriter) isGentle(run *pacer.Run) bool {
 	return !run.NeedsLongSteps() && w.store.pacer.Load() == pacer.Light
 }
 
-// rewritesToMemory reports whether a pass moves entries to memory instead of to new packs.
-func (w *rewriter) rewritesToMemory(now conditions) bool {
-	level, _ := w.o.Node.Levels()
-	return now.unpacks || level < feature.SharedPacks
-}
-
 // batchBytes returns about how much the next log entry of a pass may rewrite. A plan is abandoned when disk space becomes scarce.
 func (w *rewriter) batchBytes(planned conditions) int64 {
 	if planned.unpacks {
@@ -170,7 +163,7 @@ func (w *rewriter) batchBytes(planned conditions) int64 {
 // plan returns the ranges to rewrite in each partition that this node leads, and whether any packs are sparse, even if
 // there is no space to rewrite them yet.
 func (w *rewriter) plan(now conditions, gentle bool) (map[*Replica][]plannedRange, bool) {
-	toMemory := w.rewritesToMemory(now)
+	toMemory := now.unpacks
 	used, views := usage{}, map[*Replica]*keyspace.View{}
 	for _, r := range w.all() {
 		if r.Sums().Packs == 0 {

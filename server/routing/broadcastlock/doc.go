@@ -11,5 +11,5 @@
 //  2. A node that dies blocks the others for at most leaseTime.
 //  3. A holder whose lease may have lapsed learns that when it unlocks.
 //
-// Versions before 0.6.0 take no lock, and count as granting it. Imported by server/partitions.
+// Imported by server/partitions.
 package broadcastlock

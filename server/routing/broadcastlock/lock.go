@@ -2,7 +2,6 @@ package broadcastlock
 
 import (
 	"context"
-	"errors"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -106,7 +105,7 @@ func (l *Lock) Acquire(ctx context.Context) (unlock func() (held bool), err erro
 func (l *Lock) ask(ctx context.Context) (granted, refused bool) {
 	results, grants := l.call(ctx, request{Attempt: l.attempt}), 0
 	for _, r := range results {
-		if r.Value || errors.Is(r.Err, rpc.ErrUnknownMethod) {
+		if r.Value {
 			grants++
 		} else if r.Err == nil {
 			refused = true

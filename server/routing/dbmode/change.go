@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/mesh"
@@ -25,8 +24,6 @@ type Node interface {
 	RunInFirst(ctx context.Context, db int, args [][]byte) ([]byte, error)
 	// RunInAll runs a command in all partitions that have slots. It fails unless that has covered every slot.
 	RunInAll(ctx context.Context, db int, args [][]byte) error
-	// Allows returns an error if the logs cannot accept commands of a feature level.
-	Allows(level uint32, what string) error
 	// UpNodes returns the reachable nodes of the cluster, including this one.
 	UpNodes() []uint64
 }
@@ -52,7 +49,7 @@ var awaitVersion = rpc.Method[versionRequest, rpc.None]{Name: "dbmode.AwaitVersi
 type versionRequest struct {
 	DB      uint16 `json:"db"`
 	Version uint64 `json:"version"`
-	// DrainSwaps makes the node run swaps.drain instead. Version 0.4.0 ignores it.
+	// DrainSwaps makes the node run swaps.drain instead.
 	DrainSwaps bool `json:"drain_swaps,omitempty"`
 }
 
@@ -70,12 +67,6 @@ func New(node Node, peers *rpc.Peers, logger *slog.Logger) *Coordinator {
 
 // Change sets the mode of a database, and blocks until all reachable nodes use it. Its error is a reply for the client.
 func (c *Coordinator) Change(ctx context.Context, db int, unsharded bool) error {
-	if c.peers == nil && !unsharded && c.node.Sharding() == nil {
-		return nil // Allows would raise the feature level of a standalone node for nothing
-	}
-	if err := c.node.Allows(feature.UnshardedDatabases, "MILLRACE DATABASE"); err != nil {
-		return err
-	}
 	current, err := c.propose(ctx, db, keyspace.Mode{}) // reads through the log, because the local replica may be stale
 	if err != nil {
 		return err

@@ -29,7 +29,6 @@ func newNode(fails func(step int) bool) (*node, *dbmode.Coordinator) {
 }
 
 func (n *node) Sharding() *keyspace.Sharding { return n.states[0].Sharding() }
-func (n *node) Allows(uint32, string) error  { return nil }
 func (n *node) UpNodes() []uint64            { return nil }
 
 func (n *node) Replicas() (all []dbmode.Replica) {

@@ -1,14 +1,13 @@
 package topics
 
 import (
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
 // planCancel plans XQ.CANCEL, unless it needs cancelAndForget.
 func planCancel(c *call) (*scatter, error) {
-	if c.topics[0].Key != "" && !inMulti(c.q) && c.router.node.Allows(feature.JobNames) {
+	if c.topics[0].Key != "" && !inMulti(c.q) {
 		return nil, nil
 	}
 	return onAllShards(merge.Sum)(c)

@@ -16,9 +16,6 @@ import (
 func change(c *call, args [][]byte) (merge.Value, error) { return changeTopic(c, c.topics[0], args) }
 
 func changeTopic(c *call, t *resolved, args [][]byte) (merge.Value, error) {
-	if !c.router.usesSpans() {
-		return legacyChange(c, t, args)
-	}
 	reply, err := c.one(c.command(t, commands.TopicEdit, t.key, args))
 	if err != nil {
 		return nil, rejectedChange(c, t, err)
@@ -190,11 +187,10 @@ func swapDatabases(c *call) (merge.Value, error) {
 // restoreShard runs XQ.RESTORE on the shard that has the slot of the source.
 func restoreShard(c *call) (merge.Value, error) {
 	t, slot := c.topics[0], keyspace.Slot(c.args[2])
-	if t == nil || !c.router.usesSpans() || t.Slot(t.ShardOfSlot(slot)) != slot || len(c.args) > 4 {
+	if t == nil || t.Slot(t.ShardOfSlot(slot)) != slot || len(c.args) > 4 {
 		return nil, errRestoreOnTopic
 	}
 	return c.one(c.command(t, commands.ShardRestore, t.keys[t.ShardOfSlot(slot)], c.args[2:]))
 }
 
-var errRestoreOnTopic = errors.New("WRONGTYPE XQ.RESTORE is not supported on a topic, except at feature level 5, " +
-	"without REPLACE, and from a source with the hash tag of a shard")
+var errRestoreOnTopic = errors.New("WRONGTYPE XQ.RESTORE is not supported on a topic, except without REPLACE, and from a source with the hash tag of a shard")

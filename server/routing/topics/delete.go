@@ -30,7 +30,7 @@ func deleteTopics(c *call, deleted int64) (merge.Value, error) {
 // a plain stream there, which would stop the dead letters.
 func deleteTopic(c *call, n name, config *topic.Config, alsoDeleted []name) (deleted int64, err error) {
 	t := newResolved(n, config.Spec)
-	if config.Usable() && c.router.usesSpans() {
+	if config.Usable() {
 		switch used, err := receivesDeadLetters(c, t, alsoDeleted); {
 		case err != nil && causeOf(err) != shardMissing:
 			return 0, err

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing"
 	"github.com/millrace-io/millrace/server/routing/topics/merge"
@@ -27,7 +26,7 @@ func (r *Router) routeExec(q *replication.Request, known *catalogVersion) error 
 	forStreams := func(one *replication.Request) bool {
 		return one.Op.(*commands.Command).Categories&commands.CatStream != 0
 	}
-	if err == commands.ErrCrossSlot && r.node.Allows(feature.Topics) && slices.ContainsFunc(q.Exec, forStreams) {
+	if err == commands.ErrCrossSlot && slices.ContainsFunc(q.Exec, forStreams) {
 		return commands.ErrTopicUnknown // the shards may be in one partition although the names are not
 	}
 	return err

@@ -30,7 +30,6 @@ const (
 	shardFull
 	shardMissing
 	topicCreated
-	needsSpans
 )
 
 // The causes, by the code or the beginning of a reply. Partitions answer in RESP, also across nodes, so
@@ -50,7 +49,6 @@ var (
 	}{
 		{"-" + commands.ErrShardMissing.Error(), shardMissing},
 		{"-" + commands.ErrTopicCreated.Error(), topicCreated},
-		{"-" + commands.ErrNeedsSpans.Error(), needsSpans},
 	}
 )
 

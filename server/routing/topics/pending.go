@@ -107,9 +107,6 @@ func readHistory(r *reading, src *source) error {
 // entries must learn that the consumer has reconnected, and before those entries are selected: see
 // groups.Rules.Reconnected.
 func rereadNotices(r *reading, t *resolved) []*part {
-	if !r.call.router.usesSpans() {
-		return []*part{emptyReread(r, t)}
-	}
 	return r.call.onEachSpan(t, commands.SpanReread, r.Group, r.Consumer)
 }
 

@@ -30,7 +30,7 @@ func read(c *call) (merge.Value, error) {
 		defer r.follow()()
 	}
 	// A follower is usually up to date, and the wait ends at once if it is not.
-	woken := r.Block && !c.q.Tracks && len(r.sources) == 1 && c.router.usesSpans()
+	woken := r.Block && !c.q.Tracks && len(r.sources) == 1
 	if woken {
 		if found, err := awaitEntry(r); !found {
 			return r.reply(), err
@@ -135,11 +135,8 @@ func readUpTo(c *call, src *source, wanted commands.Selection, e effort) (merge.
 
 // waitRequests returns the requests that block until a source has an entry after its ID.
 func waitRequests(r *reading, src *source) []*part {
-	switch {
-	case src.topic == nil:
+	if src.topic == nil {
 		return []*part{r.request(src, [][]byte{src.key}, 1, true)}
-	case !r.call.router.usesSpans():
-		return []*part{r.request(src, src.topic.keys, 1, true)}
 	}
 	return r.call.onEachSpan(src.topic, commands.SpanWait, src.id, r.Timeout.Milliseconds())
 }

@@ -68,7 +68,7 @@ func planGroupRead(c *call) (*scatter, error) {
 		}
 	}
 	s := only(g.requestFor(at, limit, r.Block && whole))
-	if !whole || !c.router.usesSpans() {
+	if !whole {
 		s.before = src.reader.announcements(r, src.topic)
 	}
 	fallShort := func(err error) {
@@ -89,14 +89,10 @@ func planGroupRead(c *call) (*scatter, error) {
 }
 
 func (g *groupRead) requestFor(s share, limit int64, block bool) *part {
-	router, t, keys := g.call.router, s.topic, [][]byte{s.key}
-	spans := t != nil && router.usesSpans()
-	if t != nil && !spans {
-		keys = shuffledKeys(t, s.Span)
-	}
-	p := g.request(s.source, keys, limit, block)
+	router, t := g.call.router, s.topic
+	p := g.request(s.source, [][]byte{s.key}, limit, block)
 	p.pinned = true
-	if spans {
+	if t != nil {
 		p.req.Op = router.table.Routed(commands.SpanRead)
 		p.req.Args = slices.Replace(p.req.Args, 0, 1, []byte(commands.SpanRead), t.keys[s.First], t.keys[s.Last])
 		p.valid = func() bool { return router.layout(t).IsWhole(s.Span, t.Shards) } // the first shard and the waiters stand for the partition

@@ -99,11 +99,7 @@ func (rd *reader) announcements(r *reading, t *resolved) (parts []*part) {
 		return nil
 	}
 	rd.announced.Store(now)
-	if c.router.usesSpans() {
-		parts = c.onEachSpan(t, commands.SpanJoin, string(r.Group), string(r.Consumer))
-	} else {
-		parts = []*part{c.command(t, commands.ShardAnnounce, string(r.Group), string(r.Consumer), t.keys)}
-	}
+	parts = c.onEachSpan(t, commands.SpanJoin, string(r.Group), string(r.Consumer))
 	for _, p := range parts {
 		p.detach().done = func(p *part) { rd.announceEvery.Store(nextAnnouncement(p)) }
 	}
@@ -117,8 +113,6 @@ func nextAnnouncement(p *part) int64 {
 		return 0
 	case p.err != nil:
 		return slowAfter.Milliseconds()
-	case p.is(commands.SpanJoin):
-		return p.reply.Int()
 	}
-	return merge.Lowest(p.reply.List()).Int()
+	return p.reply.Int()
 }

@@ -50,9 +50,6 @@ func retry(c *call, reason *failure) (merge.Value, error) {
 				return reply, err
 			}
 		}
-		if reason.cause == needsSpans {
-			c.router.spans.Store(true)
-		}
 		c.predates = reason.cause == topicCreated
 		known, err := resolve(c, namesOf(c), reason.cause == shardMissing)
 		if err != nil {

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -19,8 +18,6 @@ import (
 
 // Node is what a Router needs from its node.
 type Node interface {
-	// Allows reports whether the logs have reached a feature level.
-	Allows(level uint32) bool
 	// HasLeader reports whether the node knows a leader of a partition.
 	HasLeader(replication.PartitionID) bool
 	// Forwards reports whether some partition has no replica on this node.
@@ -44,7 +41,6 @@ type Router struct {
 	catalog catalog
 	health  health
 	clock   atomic.Uint64 // orders the starts of reads
-	spans   atomic.Bool   // the logs have reached feature.Spans
 	planned atomic.Bool   // some request has had a Plan
 	retried sync.Map      // *replication.Request -> *call, while Retry runs it
 	blocked sync.Map      // the set of *call that wait in several requests
@@ -77,14 +73,7 @@ func (r *Router) Route(q *replication.Request) error {
 	case cmd == nil:
 		return r.routeExec(q, known)
 	case cmd.NeedsTopics != nil && cmd.NeedsTopics(q.Args):
-		if r.node.Allows(feature.Topics) {
-			return commands.ErrTopicUnknown
-		}
-		if err := cmd.Check(q.Args); err != nil {
-			return err
-		}
-	case cmd.Name == "xq.trimmed" && !r.usesSpans():
-		return errTrimsUnknown
+		return commands.ErrTopicUnknown
 	case len(known.topics) == 0:
 	case len(cmd.Keys) == 0:
 		q.CatalogVersion |= afterReturns

@@ -115,8 +115,7 @@ func (s scan) open(t *resolved, known extent) (cursors []merge.Cursor) {
 }
 
 func (s scan) requests(c *call, t *resolved, cursors []merge.Cursor, size int64) []*part {
-	spans := c.router.usesSpans()
-	parts := floorRequests(c, t, s.floor, spans)
+	parts := floorRequests(c, t, s.floor)
 	for _, cursor := range cursors {
 		args := words(cursor.Next, s.End, "COUNT", size)
 		if s.Reverse {
@@ -125,11 +124,7 @@ func (s scan) requests(c *call, t *resolved, cursors []merge.Cursor, size int64)
 		for _, term := range s.Filter.Terms() {
 			args = words(args, "FILTER", term.Field, term.Pattern)
 		}
-		if spans {
-			parts = append(parts, c.onSpan(t, cursor.Span, commands.SpanRange, args)...)
-		} else {
-			parts = append(parts, legacyRange(c, t, cursor.Span, args))
-		}
+		parts = append(parts, c.onSpan(t, cursor.Span, commands.SpanRange, args)...)
 	}
 	return parts
 }

@@ -19,9 +19,8 @@ func mayBeInOtherShards(r *Router, t *resolved, args [][]byte) bool {
 	if t.Key == "" { // the name selects the shard
 		return false
 	}
-	recurs, _ := commands.ParseRecurring(args)
-	if recurs {
-		return r.usesSpans()
+	if recurs, _ := commands.ParseRecurring(args); recurs {
+		return true
 	}
 	id, ok := commands.ParsePredecessor(args)
 	return ok && t.ShardOfID(id) != commands.ShardOfEntry(&t.Spec, r.table.Lookup(args[0]), args)

@@ -79,12 +79,3 @@ func TestSuccessorsMayChangeTheirKeyValue(t *testing.T) {
 		}
 	})
 }
-
-// Nodes of the previous version cannot search their shards for a name.
-func TestTopicSchedulesInOneShardBelowTheLevelOfSpans(t *testing.T) {
-	t.Parallel()
-	nodetest.Dial(t, nodetest.UpgradedFrom(t, 4)).Expect(t, `
-		XQ.TOPIC t SHARDS 4 KEY k
-		XQ.SCHEDULE t a IN 9000000 EVERY 5000 * k 3 => ^1$
-		XQ.SCHEDULE t a IN 9000000 EVERY 5000 * k 2 => ^1$`)
-}

@@ -4,21 +4,12 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing/topics/plan"
 	"github.com/millrace-io/millrace/streams"
 )
-
-// usesSpans reports whether requests may address spans. Otherwise legacy.go builds them.
-func (r *Router) usesSpans() bool {
-	if !r.spans.Load() && r.node.Allows(feature.Spans) {
-		r.spans.Store(true)
-	}
-	return r.spans.Load()
-}
 
 func (r *Router) layout(t *resolved) plan.Layout {
 	return func(shard int) plan.Partition { return plan.Partition(r.PartitionOf(t.Slot(shard))) }
@@ -93,9 +84,6 @@ func (e *extent) add(span topic.Span, b topic.Bounds) {
 }
 
 func extentOf(c *call, t *resolved) (e extent, err error) {
-	if !c.router.usesSpans() {
-		return legacyExtent(c, t)
-	}
 	parts, err := c.untilRouted(t, c.onEachSpan(t, commands.SpanBounds))
 	for i := 0; err == nil && i < len(parts); i++ {
 		e.add(parts[i].span, topic.ParseBounds(parts[i].reply.Text()))
@@ -105,18 +93,15 @@ func extentOf(c *call, t *resolved) (e extent, err error) {
 
 // floorRequests returns requests that are logged in each partition that needs it. to must be an ID that
 // was assigned, or 0-0 for no request.
-func floorRequests(c *call, t *resolved, to streams.ID, spans bool) []*part {
-	switch {
-	case to.IsZero():
+func floorRequests(c *call, t *resolved, to streams.ID) []*part {
+	if to.IsZero() {
 		return nil
-	case !spans:
-		return []*part{c.command(t, commands.ShardFloor, to, t.keys)}
 	}
 	return c.onEachSpan(t, commands.SpanFloor, to)
 }
 
 func raiseFloors(c *call, t *resolved, to streams.ID) error {
-	_, err := c.untilRouted(t, floorRequests(c, t, to, c.router.usesSpans()))
+	_, err := c.untilRouted(t, floorRequests(c, t, to))
 	return err
 }
 
@@ -135,9 +120,6 @@ func endOf(c *call, t *resolved) (streams.ID, error) {
 
 // keysWithPending returns the shards in which a group may have pending entries.
 func keysWithPending(c *call, t *resolved, group []byte) (keys [][]byte, err error) {
-	if !c.router.usesSpans() {
-		return t.keys, nil
-	}
 	parts, err := c.untilRouted(t, c.onEachSpan(t, commands.SpanPending, group))
 	for i := 0; err == nil && i < len(parts); i++ {
 		for _, shard := range parts[i].reply.List() {

@@ -153,18 +153,15 @@ func TestRepliesAreMerged(t *testing.T) {
 		how                 merge.Func
 		first, second, want string
 	}{
-		"fields in another order": {report, "lag 1 idle 5", "idle 3 lag 2", "lag 3 idle 3"},
-		"a shard at a lower level": {
-			report, "lag 10 pending 5 in-flight 1 held 2", "lag 99 pending 3 in-flight 1 held 0 backlog 100 parked 2",
-			"lag 109 pending 8 in-flight 2 held 2 backlog 113 parked 2",
-		},
-		"one shard can deliver": {report, "lag 1 blocked-by rate", "lag 1 blocked-by -", "lag 2 blocked-by -"},
-		"the other is empty":    {report, "lag 1 blocked-by rate", "lag 0 blocked-by -", "lag 1 blocked-by rate"},
-		"two owners":            {report, "owner ann inactive -1", "owner bob inactive 7", "owner - inactive 7"},
-		"the safe position":     {report, "last-delivered-id 10-0", "last-delivered-id 9-1", "last-delivered-id 9-1"},
-		"a result for each ID":  {named.Results, "7 9", "8", "7 8 9"},
-		"an unclaimed entry":    {named.Claimed, "2-0", "1-1", "1-1 2-0"},
-		"a shard stops early":   {redrive, "0-0 2", "5-1 1", "5-1 3"},
+		"fields in another order":  {report, "lag 1 idle 5", "idle 3 lag 2", "lag 3 idle 3"},
+		"a shard at a lower level": {report, "lag 10", "lag 99 parked 2", "lag 109 parked 2"},
+		"one shard can deliver":    {report, "lag 1 blocked-by rate", "lag 1 blocked-by -", "lag 2 blocked-by -"},
+		"the other is empty":       {report, "lag 1 blocked-by rate", "lag 0 blocked-by -", "lag 1 blocked-by rate"},
+		"two owners":               {report, "owner ann inactive -1", "owner bob inactive 7", "owner - inactive 7"},
+		"the safe position":        {report, "last-delivered-id 10-0", "last-delivered-id 9-1", "last-delivered-id 9-1"},
+		"a result for each ID":     {named.Results, "7 9", "8", "7 8 9"},
+		"an unclaimed entry":       {named.Claimed, "2-0", "1-1", "1-1 2-0"},
+		"a shard stops early":      {redrive, "0-0 2", "5-1 1", "5-1 3"},
 	} {
 		if got := row.how([]merge.Value{list(row.first), list(row.second)}); !bytes.Equal(got, list(row.want)) {
 			t.Errorf("%s: got %q, want %s", name, got, row.want)

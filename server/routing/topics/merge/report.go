@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -23,8 +22,6 @@ func (r Report) Record(shards []Record) (merged Record) {
 		for _, shard := range shards {
 			if v := shard.Get(f.Name); v != nil {
 				values = append(values, v)
-			} else if f.Name == "backlog" {
-				values = append(values, Int(int64(stats.BacklogOf(func(name string) int64 { return shard.Get(name).Int() }))))
 			}
 		}
 		if f.Name == "blocked-by" && slices.ContainsFunc(shards, canDeliver) {
