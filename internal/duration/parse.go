@@ -16,6 +16,11 @@ import (
 // errors of this package, its text is meant to follow the name of the input.
 var ErrSyntax = errors.New("must be a duration: a number with ms, s, m, h, d or w, such as 1.5h")
 
+var (
+	errNegative = errors.New("must not be negative")
+	errOrder    = errors.New("must have each unit once, the largest first, such as 1h30m")
+)
+
 const day = 24 * time.Hour
 
 var (
@@ -32,6 +37,9 @@ func Parse(text string) (time.Duration, error) {
 	if text == "0" {
 		return 0, nil
 	}
+	if strings.HasPrefix(text, "-") {
+		return 0, errNegative
+	}
 	total, previous := new(big.Rat), time.Duration(math.MaxInt64)
 	for more := true; more; more = text != "" {
 		part := partPattern.FindStringSubmatch(text)
@@ -40,8 +48,11 @@ func Parse(text string) (time.Duration, error) {
 		}
 		number, ok := new(big.Rat).SetString(part[1])
 		unit := Unit(part[2])
-		if !ok || unit == 0 || unit >= previous {
+		if !ok || unit == 0 {
 			return 0, ErrSyntax
+		}
+		if unit >= previous {
+			return 0, errOrder
 		}
 		if err := numeral.Check(part[1]); err != nil {
 			return 0, err

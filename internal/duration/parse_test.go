@@ -22,8 +22,10 @@ func TestParse(t *testing.T) {
 
 func TestParseRejects(t *testing.T) {
 	for want, texts := range map[string][]string{
-		"must be a duration": {"", "5", "s", "-5s", "5y", "5M", "1h30", "1m1m", "30m1h", "1,5h", "1e3s", "5m ago", "106752d"},
-		"is ambiguous":       {"1.500s", "1h1.500s"},
+		"must be a duration":   {"", "5", "s", "5y", "5M", "1h30", "1,5h", "1e3s", "5m ago", "106752d"},
+		"must not be negative": {"-5s"},
+		"must have each unit":  {"1m1m", "30m1h"},
+		"is ambiguous":         {"1.500s", "1h1.500s"},
 	} {
 		for _, text := range texts {
 			if got, err := duration.Parse(text); err == nil || !strings.HasPrefix(err.Error(), want) {

@@ -78,15 +78,15 @@ func (c *lineCounter) Write(b []byte) (int, error) {
 
 // fieldsOf converts one JSON value. The first record decides whether all are entries with IDs.
 func (p *parser) fieldsOf(text string) (fields []string, err error) {
+	if err := p.checkEncoding(text); err != nil {
+		return nil, err
+	}
 	if !json.Valid([]byte(text)) {
 		return nil, fmt.Errorf("invalid JSON: %w", json.Unmarshal([]byte(text), new(json.RawMessage)))
 	}
 	object := gjson.Parse(text)
 	if !object.IsObject() {
 		return nil, errors.New("the value is not a JSON object: pass --format lines to store it as text")
-	}
-	if err := p.checkEncoding(text); err != nil {
-		return nil, err
 	}
 	if p.Format != "json" {
 		if isEntry(object) {

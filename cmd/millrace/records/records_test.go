@@ -88,6 +88,7 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		{input: "[[\n{\"a\":1},\n{\"a\":2}]]", want: "lines 1 to 3: *not a JSON object*"},
 		{records.Options{Encoding: "windows-1252"}, "a,b\n\x80,2\n\x81,3\n", "2:a|€|b|2 line 3: *does not define*"},
 		{input: "\xfe\xff\x00a\xd8\x3c\xdf\x89\xff\xfd\x00\n\xd8\x3c\x00\n", want: "1:data|a🎉\ufffd line 2: *UTF-16*"},
+		{input: "\xff\xfe{\x00\"\x00a\x00\"\x00:\x001\x00}\x00\n\x00{\x00}\x00\n", want: "1:a|1 line 2: *UTF-16*"},
 		{input: "\xff\xfea\x00\n\x00b", want: "1:data|a line 2: *UTF-16*"},
 		{records.Options{Skip: 1}, "\xfe\xff\xd8\x3c\x00\n\x00a\x00\n", "2:data|a"},
 		{input: "\xff\xfe\x00\x00a\x00\x00\x00\n\x00\x00\x00\x00\x00\x11\x00", want: "1:data|a line 2: *UTF-32*"},
