@@ -242,3 +242,20 @@ func TestClusterWithFullDisksReachesTheFloor(t *testing.T) {
 		c.client(0).Expect(t, fmt.Sprintf("XLEN a => ^%v$\nDEL a b => ^2$", length))
 	})
 }
+
+// Otherwise a split would move data of the newer level into a log of the older one.
+func TestPromotedClusterAdoptsTheLevelOfItsPartitions(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		s := newSite(t)
+		primary, c := s.start("n0", archiving)
+		addEntries(t, c)
+		time.Sleep(10 * time.Second)
+		alone, _ := s.start("standby", following)
+		must.OK(t, alone.stop(t))
+		p, standby := s.start("standby", following, servertest.Clustered)
+		must.OK(t, primary.stop(t))
+		must.Get(node{p.Node}.Promote(commands.Promotion{Force: true}))(t)
+		time.Sleep(10 * time.Second)
+		standby.Expect(t, fmt.Sprintf("MILLRACE LEVEL => level %d known", feature.Newest))
+	})
+}

@@ -213,7 +213,8 @@ func TestStandbyKeepsItsLevelUntilAnHourAfterItsPromotion(t *testing.T) {
 		primary, _ := s.start("n0", archiving)
 		must.OK(t, primary.stop(t))
 		s.table = nil
-		p, _ := s.start("standby", following)
+		p, c := s.start("standby", following)
+		c.Expect(t, "MILLRACE UPGRADE => READONLY")
 		time.Sleep(61 * time.Minute)
 		wantLevel(t, "as a standby", p, feature.Newest-1)
 		_, err := node{p.Node}.Promote(commands.Promotion{Force: true})

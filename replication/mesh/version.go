@@ -21,7 +21,7 @@ type VersionError struct {
 
 func (e *VersionError) Error() string {
 	return fmt.Sprintf("cluster protocol version mismatch: node %016x uses version %d, node %016x uses version %d; "+
-		"upgrade one release at a time",
+		"first upgrade the older nodes to the release before the newer one",
 		e.node, e.speaks, e.other, e.otherSpeaks)
 }
 

@@ -52,10 +52,7 @@ func (jn *joiner) isFresh() bool {
 // standalone node keeps its level.
 func (jn *joiner) setFirstLevel(ctx context.Context, fresh bool) error {
 	c := jn.c
-	level := LevelOf(c.Meta.State())
-	for _, g := range c.Groups.groups() {
-		level = max(level, g.Level())
-	}
+	level := max(LevelOf(c.Meta.State()), c.Groups.highestLevel())
 	if fresh {
 		level = max(level, c.o.Program.MaxLevel)
 	}

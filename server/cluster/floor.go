@@ -106,7 +106,7 @@ func (v *Versions) tryFloor(ctx context.Context) error {
 		err = v.c.Meta.raise(try, v.floor())
 	}
 	if err != nil && ctx.Err() == nil {
-		v.c.o.Logger.Warn("cannot raise the cluster's feature level", "code", "cluster-level-raise-failed", "level", v.floor(), "err", err)
+		v.c.Meta.warnNotRaised(v.floor(), err)
 	}
 	return err
 }

@@ -98,6 +98,10 @@ type rise struct {
 // remaining time.
 func (r *rise) advance(ctx context.Context, c *Cluster, ledSince time.Time) time.Duration {
 	l := c.Versions.Level()
+	if used := c.Groups.highestLevel(); used > l.Now { // as after a promotion: the partitions have the former primary's level
+		c.Meta.tryRaise(ctx, used)
+		return 0
+	}
 	if l.Known <= l.Now {
 		*r = rise{}
 		return 0
@@ -108,11 +112,28 @@ func (r *rise) advance(ctx context.Context, c *Cluster, ledSince time.Time) time
 	}
 	left := c.o.RaiseAfter - time.Since(r.since)
 	if left <= 0 && l.Sure {
-		if err := c.Meta.raise(ctx, l.Known); err != nil && ctx.Err() == nil {
-			c.o.Logger.Warn("cannot raise the cluster's feature level", "code", "cluster-level-raise-failed", "level", l.Known, "err", err)
-		}
+		c.Meta.tryRaise(ctx, l.Known)
 	}
 	return max(left, 0)
+}
+
+// highestLevel returns the highest feature level of this node's replicas.
+func (gs *Groups) highestLevel() (level uint32) {
+	for _, g := range gs.groups() {
+		level = max(level, g.Level())
+	}
+	return level
+}
+
+// tryRaise logs its error, for a caller that tries again.
+func (m *Meta) tryRaise(ctx context.Context, to uint32) {
+	if err := m.raise(ctx, to); err != nil && ctx.Err() == nil {
+		m.warnNotRaised(to, err)
+	}
+}
+
+func (m *Meta) warnNotRaised(to uint32, err error) {
+	m.c.o.Logger.Warn("cannot raise the cluster's feature level", "code", "cluster-level-raise-failed", "level", to, "err", err)
 }
 
 func (m *Meta) raise(ctx context.Context, to uint32) error {

@@ -59,7 +59,7 @@ func (s *Set) wantFloor(all []*Partition) (err error) {
 
 func (s *Set) logRaised(level uint32, cause string) {
 	s.o.Logger.Info("feature level raised; older versions can no longer open the data directory",
-		"level", level, "version", feature.VersionOf(level), "command", cause)
+		"level", level, "needs-version", feature.VersionOf(level), "command", cause)
 }
 
 // Allows returns an error if commands of a feature level may not be written to the logs yet. A standalone node raises its level
@@ -73,6 +73,9 @@ func (s *Set) Allows(level uint32, what string) error {
 	case s.o.Cluster != nil:
 		return s.o.Cluster.LevelError(level, what)
 	default:
+		if err := s.o.ReadOnly(); err != nil { // the raise would take effect when a standby is promoted
+			return err
+		}
 		for _, pt := range s.All() {
 			if err := pt.Raise(level); err != nil {
 				return err

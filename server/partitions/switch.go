@@ -97,6 +97,9 @@ func (f *Follower) replace(ctx context.Context, follows, anew bool, member func(
 			f.set.runs(pt)
 		}
 	}
+	if failed == nil && !follows && old[0].Level() < f.set.floor() {
+		f.set.logRaised(f.set.floor(), "promotion")
+	}
 	f.set.ConfigureNotifications(f.set.o.Live.Config())
 	f.set.switching.Store(failed != nil)
 	f.set.resting.Store(false)

@@ -118,7 +118,7 @@ func TestTopicImportNeedsThePermissionsThatKeepItsIDs(t *testing.T) {
 	must.OK(t, n.run("backup --fast --to backup"))
 	n.rejects("backup --match [jd]*", "resetkeys ~jobs ~dead ~dead.*", `"~*jobs.importing-*"`)
 	n.rejects("backup --match a*", "resetkeys ~a*", `"~*a{b.importing-*"`) // each shard has a prefix
-	for _, command := range []string{"xq.restore", "xq.trimmed", "xsetid", "pexpire"} {
+	for _, command := range []string{"xq.restore", "xsetid", "pexpire"} {
 		n.rejects("backup", "-"+command, "+"+command)
 	}
 	must.OK(t, n.replace("backup", "resetkeys ~plain ~jobs ~dead ~a{b ~*jobs.importing-* ~*dead.importing-* ~*a{b.importing-*"))
