@@ -26,7 +26,6 @@ type resolved struct {
 	note []byte
 
 	added     atomic.Uint32 // counts the entries that may go to any shard
-	shuffles  atomic.Uint64
 	readers   readers
 	followers followers
 	scans     sharedScans
