@@ -4,7 +4,9 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -25,6 +27,54 @@ func waiterCases() []*testCase {
 			measure: func(j *job) ([]float64, error) {
 				return j.deliver(j.scaled(waiters), j.scaled(40_000))
 			},
+		},
+		besideWorkers("maxlen", readJobs, "XADD @ MAXLEN ~ 1000 * f #"),
+		besideWorkers("id", readJobs, "XADD @ MAXLEN ~ 1000 1-* f #"),
+		besideWorkers("multi", readJobs, "MULTI; XADD @ * f #; INCR @n; EXEC"),
+		besideWorkers("list", "BLMPOP 0 1 @l LEFT COUNT 1000", "MULTI; RPUSH @l #; INCR @n; EXEC"),
+		besideWorkers("script", "BZPOPMIN @z 0", "EVAL redis.call('incr',KEYS[2]);redis.call('zadd',KEYS[1],0,'marker') 2 @z @n"),
+	}
+}
+
+const readJobs = "XREADGROUP GROUP " + group + " w COUNT 1000 BLOCK 0 NOACK STREAMS @ >"
+
+// besideWorkers measures producers whose key always has blocked workers. In the commands, @ is the key and # a payload.
+func besideWorkers(name, worker, unit string) *testCase {
+	const producers, workers, depth = 16, 64, 16
+	return &testCase{
+		name: "waiters/beside/" + name, title: fmt.Sprintf("%s, %d connections at depth %d, beside %d blocked workers", unit, producers, depth, workers),
+		mode: always, peers: []kind{redis},
+		metrics: []metric{{unit: "units/s"}},
+		measure: func(j *job) ([]float64, error) {
+			encode := func(line string) []byte {
+				return load.Command(strings.Fields(strings.NewReplacer("@", j.key, "#", payload).Replace(line))...)
+			}
+			var commands [][]byte
+			for line := range strings.SplitSeq(unit, "; ") {
+				commands = append(commands, encode(line))
+			}
+			if _, err := j.do("XGROUP", "CREATE", j.key, group, "0", "MKSTREAM"); err != nil {
+				return nil, err
+			}
+			conns, err := load.DialMany(j.addr, producers+workers)
+			if err != nil {
+				return nil, err
+			}
+			var working sync.WaitGroup
+			defer working.Wait()
+			defer load.CloseAll(conns) // ends the workers
+			read := encode(worker)
+			for _, c := range conns[producers:] {
+				working.Go(func() { _ = c.Pipeline(math.MaxInt, 1, func(int) []byte { return read }) })
+			}
+			if err := j.awaitBlocked(workers); err != nil {
+				return nil, err
+			}
+			each := j.scaled(8000)
+			took, err := load.Each(conns[:producers], func(_ int, c *load.Conn) error {
+				return c.Pipeline(each*len(commands), depth*len(commands), func(i int) []byte { return commands[i%len(commands)] })
+			})
+			return []float64{float64(each*producers) / took.Seconds()}, err
 		},
 	}
 }
