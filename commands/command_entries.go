@@ -3,17 +3,18 @@ package commands
 import (
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
 // EntryUse describes what a command does with the entries of its streams. Blocked clients
-// (machine_observes.go) and a replay without cold entries (replay_gaps.go) depend on it. The zero
+// (machine_usage.go) and a replay without cold entries (replay_gaps.go) depend on it. The zero
 // value assumes that the command may read and delete any entry, but moves none to another key.
 type EntryUse struct {
 	Depends Dependence
-	// Keeps, if non-nil, reports whether the command neither deletes the newest entries of a stream,
-	// nor depends on their delivery. s is nil if the stream is missing or unknown.
-	Keeps func(args [][]byte, s *keyspace.StreamValue) bool
+	// Keeps, if non-nil, returns how many of a stream's newest entries the command neither deletes,
+	// nor depends on the delivery of. s is nil if the stream is missing or unknown.
+	Keeps func(args [][]byte, s *keyspace.StreamValue) int
 	// Transfer is required for a write that can involve several streams or databases.
 	Transfer Transfer
 	// Destination returns the key that receives a value, if Transfer is WholeValue.
@@ -42,16 +43,16 @@ const (
 	WholeDatabases          // all keys, under the same names
 )
 
-func keepsAlways([][]byte, *keyspace.StreamValue) bool { return true }
+func keepsAlways([][]byte, *keyspace.StreamValue) int { return blocking.All }
 
 // secondKey implements EntryUse.Destination for a command that stays in its database.
 func secondKey(db int, args [][]byte) keyspace.StreamName {
 	return keyspace.StreamName{DB: db, Name: string(args[2])}
 }
 
-// KeepsEntries is EntryUse.Keeps, for any command.
-func (c *Command) KeepsEntries(args [][]byte, s *keyspace.StreamValue) bool {
-	return c.Entries.Keeps != nil && c.Entries.Keeps(args, s)
+// KeepsEntries reports whether a command keeps all the entries that a pipeline can have just added.
+func (c *Command) KeepsEntries(args [][]byte) bool {
+	return c.Entries.Keeps != nil && c.Entries.Keeps(args, nil) >= blocking.MaxUnserved
 }
 
 // rearranges reports whether a command has the trait Rearranges without declaring it: it can replace

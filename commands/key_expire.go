@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -35,9 +36,11 @@ func expireCommand(name, unit, since string, ms int64, fromNow bool, summary str
 		Arity:     -3, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast,
 		Keys:  OneKey(1, "RW", "update"),
 		Class: Log,
-		Entries: EntryUse{Keeps: func(args [][]byte, _ *keyspace.StreamValue) bool {
-			ttl, _ := ParseInt(args[2])
-			return fromNow && ttl > 0
+		Entries: EntryUse{Keeps: func(args [][]byte, _ *keyspace.StreamValue) int {
+			if ttl, _ := ParseInt(args[2]); fromNow && ttl > 0 {
+				return blocking.All
+			}
+			return 0
 		}},
 		Quiet: func(c *Call) bool {
 			k, expired := c.DB.Get(c.Args[1], c.Now)

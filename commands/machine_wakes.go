@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 )
 
 // Wake describes the elements that a command may add to keys. A command that is blocked on those keys is retried right after it, in
@@ -22,7 +23,11 @@ type Wake struct {
 
 // Wakes appends the elements that a command may add to keys once it is applied.
 func (m *Machine) Wakes(r Request, to []blocking.Wake) []blocking.Wake {
-	if r.Command == nil || r.Command.Wakes == nil {
+	if r.Command == nil {
+		return to
+	}
+	to = appendUnpredicted(to, r)
+	if r.Command.Wakes == nil {
 		return to
 	}
 	w := r.Command.Wakes(r.Args)
@@ -33,7 +38,7 @@ func (m *Machine) Wakes(r Request, to []blocking.Wake) []blocking.Wake {
 		}
 		wake := blocking.Wake{
 			Key:  blocking.Key{DB: r.DBIndex, Name: string(name)},
-			Kind: kindToWait(w.Kind), Elements: w.Elements, Certain: w.Certain && keepsElements(k, w.Kind),
+			Kind: kindToWait(w.Kind), Elements: w.Elements, Certain: w.Certain && keepsElements(k, w.Kind), Script: r.Command.Scripts,
 		}
 		s, from := streamOf(k), len(to)
 		if s != nil && s.HasRules() && w.Fields != nil {
@@ -44,6 +49,26 @@ func (m *Machine) Wakes(r Request, to []blocking.Wake) []blocking.Wake {
 		if s.Shard() != nil {
 			to = appendTopicWakes(to, from)
 		}
+	}
+	return to
+}
+
+// appendUnpredicted appends the keys whose waiters a command may serve or fail in ways that Command.Wakes does not predict.
+func appendUnpredicted(to []blocking.Wake, r Request) []blocking.Wake {
+	cmd := r.Command
+	if cmd.Scripts && cmd.Wakes != nil || cmd.SpansPartitions() && cmd.Flags&Write != 0 {
+		return append(to, blocking.Wake{Key: blocking.AnyKey, Script: cmd.Scripts})
+	}
+	if !cmd.Has(Rearranges) || cmd.KeepsEntries(r.Args) {
+		return to
+	}
+	var few [4]Key
+	for _, k := range cmd.appendKeys(few[:0], r.Args, false) {
+		to = append(to, blocking.Wake{Key: blocking.Key{DB: r.DBIndex, Name: string(topic.NameOf(r.Args[k.Index]))}})
+	}
+	if cmd.Entries.Transfer == WholeValue {
+		name := cmd.Entries.Destination(r.DBIndex, r.Args)
+		to = append(to, blocking.Wake{Key: blocking.Key{DB: name.DB, Name: name.Name}})
 	}
 	return to
 }

@@ -153,8 +153,8 @@ always free memory in the background.
 
 ## Blocked clients
 
-A blocked XREAD can get the entries of several XADDs in one reply. If a script adds the data for a blocked pop or XREADGROUP, the next script of its pipeline can take it first.
-[Pipelines](../reference/pipelines.md#ordering) has the ordering rules.
+A blocked XREAD can get the entries of several XADDs in one reply. If a script adds the data for a blocked pop or XREADGROUP, the next script can take it first.
+[Pipelines](../reference/pipelines.md#blocked-clients) has the ordering rules.
 
 In a cluster, blocked clients are served in order of arrival only within each node. A list with BLPOP is therefore an unfair mutex: the clients of one node
 can take it repeatedly while those of another wait.

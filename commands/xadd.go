@@ -64,9 +64,9 @@ var xadd = Parsed(Command{
 		Notes: "UPDATE instead of INSERT because of the optional trimming feature",
 	}},
 	Class: Log, Wakes: wakesReaders,
-	Entries: EntryUse{Depends: OnLastID, Keeps: func(args [][]byte, s *keyspace.StreamValue) bool {
+	Entries: EntryUse{Depends: OnLastID, Keeps: func(args [][]byte, s *keyspace.StreamValue) int {
 		o, _ := parseAdd(args)
-		return keepsNewEntries(s, o.Trim)
+		return max(keptByTrim(s, o.Trim, sizeOf(args))-1, 0)
 	}},
 	Prefetch: prefetchXAdd,
 }, parseAdd, runXAdd, nil)

@@ -29,9 +29,9 @@ var xtrim = Parsed(Command{
 	Tips:  []string{"nondeterministic_output"},
 	Keys:  OneKey(1, "RW", "delete"),
 	Class: Log,
-	Entries: EntryUse{Keeps: func(args [][]byte, s *keyspace.StreamValue) bool {
+	Entries: EntryUse{Keeps: func(args [][]byte, s *keyspace.StreamValue) int {
 		o, _ := parseTrim(args)
-		return keepsNewEntries(s, o.Trim)
+		return keptByTrim(s, o.Trim, 1)
 	}},
 	Prefetch: prefetchXTrim,
 }, parseTrim, runXTrim, quietXTrim)

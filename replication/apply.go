@@ -28,7 +28,6 @@ type applyScratch struct {
 	reply  []byte
 	ready  []blocking.Signal
 	notes  notifier
-	last   notifier  // see application.answersLast
 	warned time.Time // when a slow entry was last logged
 }
 
@@ -84,7 +83,6 @@ func (ap *applier) apply(l *raft.Log) {
 	if err != nil {
 		ap.haltLocked(l, err)
 		ap.p.state.mu.Unlock()
-		ap.scratch.last.deliver(ap.p.emit)
 		return
 	}
 	keys, all := ap.p.state.readyLocked()
@@ -106,7 +104,7 @@ func (ap *applier) apply(l *raft.Log) {
 		ready = ap.p.waits.everyKey()
 	}
 	ap.p.waits.serveReady(ready)
-	ap.scratch.last.deliver(ap.p.emit)
+	ap.p.proposer.settle()
 	ap.scratch.ready = ready[:0]
 	ap.p.proposer.finishRound() // before Flush, or a client's next write would count as that of another client
 	ap.p.Flush()
@@ -250,6 +248,5 @@ func (ap *applier) applyEarly(own *batch) {
 	a.runAll(own.reqs)
 	ap.p.state.mu.Unlock()
 	a.notes.deliver(ap.p.emit)
-	ap.scratch.last.deliver(ap.p.emit)
 	ap.p.Flush()
 }

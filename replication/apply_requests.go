@@ -103,33 +103,14 @@ func (a *application) runLogged(r *Request) {
 // answer replies to a request. Notifications caused by a command in a transaction are emitted with the transaction's reply, because
 // the command's own reply is only a part of it.
 func (a *application) answer(r *Request, reply []byte) {
-	switch {
-	case a.exec != nil:
-		a.notes.add(a.exec.To, r.Caused)
-		if r.To != nil {
-			r.To.Fill(Ran, reply)
-		}
-	case r.Unpredicted && a.answersLast(r):
-		a.notes.add(r.To, r.Caused)
-		a.p.applier.scratch.last.hold(r.To, reply)
-	default:
+	if a.exec == nil {
 		a.notes.answer(r, reply)
+		return
 	}
-}
-
-// answerExec replies to a logged transaction. begin is as in notifier.answerExec.
-func (a *application) answerExec(r *Request, begin int, reply []byte) {
-	if a.answersLast(r) {
-		a.p.applier.scratch.last.hold(r.To, reply)
-	} else {
-		a.notes.answerExec(r.To, begin, reply)
+	a.notes.add(a.exec.To, r.Caused)
+	if r.To != nil {
+		r.To.Fill(Ran, reply)
 	}
-}
-
-// answersLast reports whether to delay a reply until the retries of the entry's waiters are queued. The
-// connection's next command could otherwise take their data.
-func (a *application) answersLast(r *Request) bool {
-	return r.To != nil && r.Forwarded == nil && !a.p.waits.none()
 }
 
 // log applies one request of a log entry to the state machine, and leaves the reply in the scratch buffer.
@@ -251,5 +232,5 @@ func (a *application) runExec(r *Request) {
 	a.pieces = pieceProgress{commands: a.pieces.commands + len(r.Exec), complete: len(r.Exec) == planned}
 	reply := wire.AppendSimple(a.p.applier.scratch.reply[:0], "OK")
 	a.keep(r, Ran, reply)
-	a.answerExec(r, begin, reply)
+	a.notes.answerExec(r.To, begin, reply)
 }

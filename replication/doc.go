@@ -36,7 +36,7 @@
 //
 //	state        the state machine, and the partition's own replicated metadata
 //	queue        submitted requests that are not in a batch yet
-//	proposer     builds batches and log entries; answers requests that need neither
+//	proposer     builds batches and log entries; answers requests that need neither, and holds those that must wait
 //	outbox       this node's in-flight batches
 //	reader       runs reads on the state
 //	readIndexer  reads that wait until this replica has caught up
@@ -111,6 +111,8 @@
 //   - A script may or may not add data. It reserves one waiter for each of its keys. Until the outcome is known, later
 //     waiters cannot be reserved, so a waiter that gets nothing keeps its position.
 //   - Elements that were not predicted reserve one waiter each for the next log entry.
+//   - Until the waiters that a request may feed are served, the proposer holds back the later writes that could take their data
+//     (holds.go, unsettled.go). No other package orders requests for the sake of waiters.
 //   - While a waiter is reserved, its timeout, CLIENT UNBLOCK and a disconnect are deferred until the outcome is known. A waiter
 //     that gets nothing returns to its original position, with its original deadline.
 //   - XREAD waiters are served from the state after each log entry, or before a request that may remove their data.

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/internal/broken"
-	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
@@ -147,14 +146,6 @@ func (p *Partition) Unblock(r *Request, withError bool, done func(bool)) {
 
 // Waits reports whether a request is still blocked: it has not been served, timed out, canceled or unblocked.
 func (p *Partition) Waits(r *Request) bool { return p.waits.has(r) }
-
-// Awaited reports whether a request is blocked on a key.
-func (p *Partition) Awaited(db int, key []byte) bool {
-	if p.waits.none() {
-		return false
-	}
-	return p.waits.isAwaited(blocking.Key{DB: db, Name: string(key)})
-}
 
 // Stepwise is Keyed.Stepwise. It does not wait for the state's lock, and may return true instead.
 func (p *Partition) Stepwise(db int, key []byte) bool {

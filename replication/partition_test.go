@@ -48,7 +48,9 @@ const patience = waittest.Patience
 //	POP list         pops a value, or waits for one
 //	BOTH list        pops the next value when there are two, or waits for them
 //	FILL list n      pushes the values 1 to n, for those that wait in POP
+//	SPILL list n     is FILL, whose wakeups are not predicted
 //	HINT list [n]    changes nothing, though it wakes as if it might add a value, or n
+//	DROP list        deletes the values, and returns their number
 //	HUGE list        is LEN, whose reply is estimated at 600 KB
 //	COLD             reads a file, and halts the replica if that is lost
 //	BOOM             panics
@@ -107,13 +109,17 @@ func (l *lists) Apply(r *replication.Request, _ uint32, out []byte) ([]byte, *bl
 		l.since[word(r, 1)] = l.since[word(r, 1)][1:]
 		r.Caused = "take " + vs[0]
 		return wire.AppendBulkString(out, vs[0]), nil
-	case "FILL":
+	case "FILL", "SPILL":
 		for i := range age(r) {
 			l.values[word(r, 1)] = append(l.values[word(r, 1)], strconv.FormatInt(i+1, 10))
 			l.since[word(r, 1)] = append(l.since[word(r, 1)], l.now)
 		}
 		l.ready = append(l.ready, blocking.Key{Name: word(r, 1)})
 		return wire.AppendSimple(out, "OK"), nil
+	case "DROP":
+		n := len(l.values[word(r, 1)])
+		l.values[word(r, 1)], l.since[word(r, 1)] = nil, nil
+		return wire.AppendInt(out, int64(n)), nil
 	case "COLD":
 		if l.lost != nil {
 			panic(fileError{l.lost})
@@ -220,17 +226,22 @@ func (l *lists) Quiet(r *replication.Request, now int64) bool {
 // popped is the kind of the waiters in POP.
 const popped blocking.Kind = 1
 
-func (l *lists) Affects(r *replication.Request, to []blocking.Wake) ([]blocking.Wake, bool) {
-	return l.Wakes(r, to), word(r, 0) == "LAY"
+// Usage treats each command as one on its first argument.
+func (l *lists) Usage(r *replication.Request, u *blocking.Usage) {
+	adds := word(r, 0) == "PUSH" || word(r, 0) == "FILL"
+	*u = blocking.Usage{
+		Keys: []blocking.Use{{Name: r.Args[min(1, len(r.Args)-1)]}}, Changes: true,
+		Adds: adds, Feeds: adds || word(r, 0) == "HINT" || word(r, 0) == "SPILL", Takes: word(r, 0) == "DROP",
+	}
 }
+
+func (l *lists) IsScript(*replication.Request) bool { return false }
 
 func (l *lists) Stepwise(int, []byte) bool { return false }
 
 func (l *lists) AnyStepwise() bool { return false }
 
 func (l *lists) Signaled() []blocking.Signal { return nil }
-
-func (l *lists) Observes(*replication.Request, []blocking.Wake) bool { return true }
 
 // Wakes reads the state like the real one, so that the race detector sees a call without the lock.
 func (l *lists) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wake {
@@ -239,6 +250,8 @@ func (l *lists) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wak
 	switch word(r, 0) {
 	case "PUSH":
 		to = append(to, blocking.Wake{Key: key, Elements: 1, Certain: true})
+	case "SPILL":
+		to = append(to, blocking.Wake{Key: key})
 	case "FILL":
 		to = append(to, blocking.Wake{Key: key, Kind: popped, Elements: int(age(r)), Certain: true})
 	case "HINT":

@@ -66,6 +66,7 @@ type proposer struct {
 	deferred bool       // reqs waits for the previous entry to be stored
 	woken    []*Request // retries of blocked requests
 	internal []*Request
+	holds    holds
 	wakes    []blocking.Wake
 	stops    uint64   // the number of process stalls that were recorded in the log
 	notes    notifier // notifications caused by reads and other unlogged requests
@@ -151,6 +152,7 @@ func (p *proposer) proposeNext() bool {
 func (p *proposer) prepare() {
 	p.refill()
 	if err := p.readOnly(); err != nil {
+		p.dropHolds()
 		p.refuseChanges(err)
 	}
 	if p.follows.Load() {
@@ -158,6 +160,7 @@ func (p *proposer) prepare() {
 		return
 	}
 	p.refuseGrowth()
+	p.holdHead()
 	if p.term.alone.Load() && p.readIndexer.empty() {
 		p.answerHead()
 	} else {
@@ -332,23 +335,27 @@ func (p *proposer) nextSize() int64 {
 	return n
 }
 
-// refill dequeues all submitted requests, once the previous ones are consumed or their deferred entry is due.
+// refill dequeues the retries of blocked requests. It dequeues all submitted requests too, once the previous ones are consumed or their
+// deferred entry is due.
 func (p *proposer) refill() {
 	var more, woken, internal []*Request
+	settled := p.holds.settled.Load()
 	switch left := len(p.reqs) - p.first; {
 	case left == 0:
 		clear(p.reqs)
 		p.reqs, woken, internal = p.queue.drain(p.reqs)
+		p.first, p.skipped, p.deferred = 0, false, false
 	case p.deferred && left < maxEntryRequests && !p.window.isAwaited():
 		more, woken, internal = p.queue.drain(nil)
 		p.reqs = append(slices.Delete(p.reqs, 0, p.first), more...)
+		p.first, p.skipped, p.deferred = 0, false, false
 	default:
-		p.skipped = true
-		return
+		woken, p.skipped = p.queue.takeWoken(), true
 	}
-	p.first, p.skipped, p.deferred = 0, false, false
-	p.woken = append(p.woken, p.waits.allowed(woken)...)
+	woken = p.waits.allowed(woken)
+	p.woken = append(p.woken, woken...)
 	p.internal = append(p.internal, internal...)
+	p.reviewHolds(settled, woken)
 }
 
 // consumed must be called with the size of the requests that were removed from reqs. After the last one, it repeats the wakeup of any
@@ -374,23 +381,21 @@ func (p *proposer) nextBatch() *batch {
 	clear(p.woken)
 	p.woken = p.woken[:0]
 	p.readIndexer.answerLocal()
-	b.reqs = p.readIndexer.drain(b.reqs) // also for a sole voter: requests may have been queued while there were other voters
+	for _, r := range p.readIndexer.drain(nil) { // also for a sole voter: requests may have been queued while there were other voters
+		p.addTo(b, r)
+	}
 	taken := int64(0)
-	for n := 0; p.first < len(p.reqs) && n < maxEntryRequests; n++ {
+	for n, start := 0, p.first; p.first < len(p.reqs) && n < maxEntryRequests; {
 		r := p.reqs[p.first]
 		size := r.size()
-		if taken > 0 && taken+size > maxEntryBytes {
+		if p.first > start && taken+size > maxEntryBytes {
 			break
 		}
-		taken += size
-		b.reqs = append(b.reqs, r)
 		p.reqs[p.first] = nil
 		p.first++
-		if r.Sequence && r.logged() {
-			p.state.limitReplies(r)
-		}
-		if r.logged() {
-			p.reserveFor(b, r)
+		if !p.hold(r) {
+			n, taken = n+1, taken+size
+			p.addTo(b, r)
 		}
 	}
 	b.bytes = taken
@@ -399,6 +404,18 @@ func (p *proposer) nextBatch() *batch {
 		p.queue.poke()
 	}
 	return b
+}
+
+// addTo appends a client's request to a batch.
+func (p *proposer) addTo(b *batch, r *Request) {
+	b.reqs = append(b.reqs, r)
+	if !r.logged() {
+		return
+	}
+	if r.Sequence {
+		p.state.limitReplies(r)
+	}
+	p.reserveFor(b, r)
 }
 
 // reserveFor appends blocked requests to the batch directly after r, if r may produce the data that they wait for. Waking a blocked
@@ -413,7 +430,7 @@ func (p *proposer) reserveFor(b *batch, r *Request) {
 	}
 	p.wakes = p.state.wakes(r, p.wakes[:0])
 	for _, wake := range p.wakes {
-		b.reqs = append(b.reqs, p.waits.allowed(p.waits.reserveFor(wake))...)
+		b.reqs = append(b.reqs, p.reserve(r.Pipeline, wake)...)
 	}
 }
 
@@ -423,6 +440,7 @@ func (p *proposer) takeBack() {
 		p.stops = 0 // makes the proposer create that entry again
 		return
 	}
+	p.requeueHeld() // first, because they follow the batch
 	b := p.outbox.takeBack()
 	var reqs []*Request
 	for _, r := range b.reqs {

@@ -28,6 +28,11 @@ func (p *proposer) answerRun(bytes *int64) (again bool) {
 			p.state.prefetch(p.reqs[p.first:])
 		}
 		r = p.reqs[p.first]
+		if p.holdLocked(r) {
+			p.reqs[p.first] = nil
+			p.first++
+			continue
+		}
 		size := r.size()
 		if r.logged() && !p.state.quiet(r, now) {
 			break
@@ -75,6 +80,7 @@ func (p *proposer) askHead() {
 	if len(reqs) == 0 || !p.needNoEntry(reqs) {
 		return
 	}
+	reqs = slices.DeleteFunc(reqs, p.hold)
 	bytes := int64(0)
 	for _, r := range reqs {
 		size := r.size()

@@ -71,6 +71,7 @@ func (p *proposer) refuseAll(err error) {
 // refuseQueue rejects the queued requests that must be logged. It passes each read to the read function, and stops when that returns
 // false.
 func (p *proposer) refuseQueue(text []byte, read func(*Request) bool) {
+	p.dropHolds()
 	bytes := int64(0)
 	for ; p.first < len(p.reqs); p.first++ {
 		r := p.reqs[p.first]
@@ -155,6 +156,7 @@ func (p *proposer) refuseGrowth() {
 // refuseStuck rejects the queued requests, none of which was sent, for one of three reasons: there has been no leader for too long,
 // most logs are out of space, or the leader has not accepted earlier batches in time. Reads are rejected only when there is no leader.
 func (p *proposer) refuseStuck() {
+	p.requeueHeld()
 	switch full := p.space.refusalOfGroup(); {
 	case !p.hasWork() && p.readIndexer.empty():
 	case p.term.down(time.Now(), p.giveUp):

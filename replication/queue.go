@@ -50,7 +50,7 @@ func (q *queue) add(reqs []*Request) {
 // put is like add, but wakes no goroutine.
 func (q *queue) put(reqs []*Request) {
 	for _, r := range reqs {
-		if r.Load != nil || r.Pipeline != 0 {
+		if r.Load != nil || r.FollowsLoads {
 			q.putLoading(reqs)
 			return
 		}
@@ -124,6 +124,14 @@ func (q *queue) drain(reqs []*Request) (taken, woken, internal []*Request) {
 	woken, q.woken = q.woken, nil
 	internal, q.internal = q.internal, nil
 	return taken, woken, internal
+}
+
+// takeWoken is like drain, for the retries alone.
+func (q *queue) takeWoken() (woken []*Request) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	woken, q.woken = q.woken, nil
+	return woken
 }
 
 // done subtracts n bytes from the backlog, for requests that were answered or are in flight.

@@ -13,10 +13,10 @@ const allPipelines = math.MaxUint64
 
 // Barrier returns an empty transaction that runs after all earlier requests, including those that are still loading.
 func Barrier(kind Kind, to Replier) *Request {
-	return &Request{Kind: kind, SlotsVersion: AnySlots, Pipeline: allPipelines, Exec: []*Request{}, To: to}
+	return &Request{Kind: kind, SlotsVersion: AnySlots, Pipeline: allPipelines, FollowsLoads: true, Exec: []*Request{}, To: to}
 }
 
-// isBarrier also recognizes a barrier that another node has forwarded, which has no Pipeline.
+// isBarrier also recognizes a barrier that another node has forwarded, whose Pipeline differs.
 func (r *Request) isBarrier() bool {
 	return r.SlotsVersion == AnySlots && r.Exec != nil && len(r.Exec) == 0
 }
@@ -25,7 +25,7 @@ func (r *Request) isBarrier() bool {
 const maxLoadDelay = 10 * time.Millisecond
 
 // putLoading is like put, for requests of which some must first load data from disk (Request.Load), or may have to wait for such a
-// request (Request.Pipeline). Each pipeline is loaded and queued by its own goroutine.
+// request (Request.FollowsLoads). Each pipeline is loaded and queued by its own goroutine.
 func (q *queue) putLoading(reqs []*Request) {
 	var ready, unordered, first, last []*Request
 	q.mu.Lock()
@@ -34,11 +34,11 @@ func (q *queue) putLoading(reqs []*Request) {
 		switch {
 		case r.Pipeline == allPipelines:
 			last = append(last, r)
-		case loads:
+		case loads && r.FollowsLoads:
 			q.pipelines[r.Pipeline] = append(later, r)
 		case r.Load == nil:
 			ready = append(ready, r)
-		case r.Pipeline == 0:
+		case !r.FollowsLoads:
 			unordered = append(unordered, r)
 			q.loading.Add(1)
 		default:

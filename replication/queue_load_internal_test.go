@@ -13,8 +13,8 @@ func TestLoadedRequestDoesNotWaitForALaterSlowLoad(t *testing.T) {
 			hangs := make(chan error)
 			defer close(hangs)
 			q := &queue{bell: newBell()}
-			quick := &Request{Pipeline: pipeline, Load: func() error { return nil }}
-			q.add([]*Request{quick, {Pipeline: pipeline, Load: func() error { return <-hangs }}})
+			quick := &Request{Pipeline: pipeline, FollowsLoads: true, Load: func() error { return nil }}
+			q.add([]*Request{quick, {Pipeline: pipeline, FollowsLoads: true, Load: func() error { return <-hangs }}})
 			time.Sleep(time.Second)
 			if got, _, _ := q.drain(nil); !slices.Equal(got, []*Request{quick}) {
 				t.Errorf("pipeline %d: %v were queued", pipeline, got)
@@ -30,8 +30,8 @@ func TestOnlyOtherPipelinesOvertakeALoad(t *testing.T) {
 			return nil
 		}
 		q := &queue{bell: newBell()}
-		first, second, third := &Request{Pipeline: 1, Load: slow}, &Request{Pipeline: 1, Load: slow}, &Request{Pipeline: 1}
-		other, barrier := &Request{Pipeline: 2}, Barrier(Change, nil)
+		first, second, third := &Request{Pipeline: 1, FollowsLoads: true, Load: slow}, &Request{Pipeline: 1, FollowsLoads: true, Load: slow}, &Request{Pipeline: 1, FollowsLoads: true}
+		other, barrier := &Request{Pipeline: 2, FollowsLoads: true}, Barrier(Change, nil)
 		q.add([]*Request{first, second})
 		time.Sleep(time.Second / 2)
 		q.add([]*Request{third, other, barrier})

@@ -67,8 +67,8 @@ type Request struct {
 	// Holds is set if later requests of the connection must not run before this request's reply, because they may go to other
 	// partitions, and there is no ordering across partitions. It is set together with RouteState.
 	Holds bool
-	// Unpredicted is set if the request may have data for blocked requests that Keyed.Wakes does not report.
-	Unpredicted bool
+	// FollowsLoads is set if the request must not overtake one of its Pipeline and partition that is loading.
+	FollowsLoads bool
 	// Followed tells the router that the connection has further commands, so it should avoid Holds.
 	Followed bool
 	// LedOnly tells the router to limit a read that spans all partitions to those that this node leads, if it leads any.
@@ -90,9 +90,9 @@ type Request struct {
 	// Note is optional data that the state machine needs in addition to the arguments. It is logged.
 	Note []byte
 	// Load, if not nil, loads into memory the data that the request will need. It may block on disk I/O while other requests overtake
-	// this one, so the submitter must set Pipeline, or wait for the reply. If it fails, its error is the reply.
+	// this one, so the submitter must set FollowsLoads, or wait for the reply. If it fails, its error is the reply.
 	Load func() error
-	// Pipeline, if not 0, identifies the connection. A request never overtakes one of the same pipeline and partition that is loading.
+	// Pipeline, if not 0, identifies the connection. A request without it is never held for waiters (holds.go), and may overtake those that are.
 	Pipeline uint64
 	// Release, if not nil, frees what Load has loaded. The state machine calls it when the request has run.
 	Release func()

@@ -13,7 +13,7 @@ func (r *Request) Again() *Request {
 	return &Request{
 		Op: r.Op, Args: r.Args, DB: r.DB, Proto: r.Proto, Kind: r.Kind, Tracks: r.Tracks, Holds: r.Holds, InExec: r.InExec,
 		gone: atomic.LoadUint32(&r.gone), Exec: r.Exec, Note: r.Note, Load: r.Load, To: r.To, Client: r.Client, Turn: r.Turn,
-		LedOnly: r.LedOnly, Watch: r.Watch, Until: r.Until, Release: r.Release, Pipeline: r.Pipeline,
+		LedOnly: r.LedOnly, Watch: r.Watch, Until: r.Until, Release: r.Release, Pipeline: r.Pipeline, FollowsLoads: r.FollowsLoads,
 	}
 }
 

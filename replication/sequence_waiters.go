@@ -13,29 +13,28 @@ import (
 // logged as a transaction, which runs only if the previous piece has run to its end. The sequence
 // itself follows its pieces in the batch. It is not logged, and only receives the result.
 //
-// Where that is not possible, waiters are served after the whole sequence. It then ends before a
-// unit that could tell the difference.
+// Where that is not possible, waiters are served after the whole sequence, and so are blocked reads.
+// The sequence ends before a unit that could tell the difference.
 
 // sequenceWakeups is the result of reserving the waiters for the leading units of a sequence.
 type sequenceWakeups struct {
 	*proposer
-	cuts     bool            // the sequence can be cut into pieces
-	late     []blocking.Wake // the data whose waiters may be served only after the sequence
-	allLate  bool            // that may be any waiter
-	affected []blocking.Wake // a buffer for noteUnpredicted
+	pipeline uint64
+	cuts     bool                  // the sequence can be cut into pieces
+	unread   map[blocking.Key]bool // the keys with new data for blocked reads, which may include blocking.AnyKey
 }
 
 // reserveForSequence is reserveFor for a sequence, which is the last request of the batch.
 func (p *proposer) reserveForSequence(b *batch, r *Request) {
-	w := sequenceWakeups{proposer: p, cuts: r.Forwarded == nil && p.state.level.applied.Load() >= feature.Sequences}
+	w := sequenceWakeups{proposer: p, pipeline: r.Pipeline, cuts: r.Forwarded == nil && p.state.level.applied.Load() >= feature.Sequences}
 	var added []*Request
 	from, end := 0, 0
 	r.KeepWhile(func(unit []*Request) bool {
-		if w.allLate || p.state.observes(unit, w.late) {
+		if end > 0 && w.endsBefore(unit) {
 			return false
 		}
 		end += len(unit)
-		woken := w.reserve(unit)
+		woken := w.reserveForUnit(unit)
 		if w.cuts && len(woken) > 0 {
 			added, from = append(added, r.piece(from, end)), end
 		}
@@ -53,65 +52,55 @@ func (p *proposer) reserveForSequence(b *batch, r *Request) {
 	b.reqs = slices.Insert(b.reqs, len(b.reqs)-1, added...)
 }
 
-// reserve returns the retries of the blocked requests that a unit may serve.
-func (w *sequenceWakeups) reserve(unit []*Request) (woken []*Request) {
+// reserveForUnit returns the retries of the blocked requests that a unit may serve.
+func (w *sequenceWakeups) reserveForUnit(unit []*Request) (woken []*Request) {
 	for i, c := range unit {
 		w.wakes = w.state.wakes(c, w.wakes[:0])
-		w.noteUnpredicted(c, w.wakes)
-		for k, wake := range w.wakes {
-			if w.waits.isUnsettled(wake.Key) {
-				w.addLate(wake)
-			}
-			queued, reads := w.waits.queuedFor(wake.Key)
-			if !queued {
+		for _, wake := range w.wakes {
+			wake.Certain = wake.Certain && w.cuts && !w.uses(unit[i+1:], func(k blocking.Key) bool { return k == wake.Key })
+			woken = append(woken, w.reserve(w.pipeline, wake)...)
+			if wake.Key != blocking.AnyKey && !w.waits.hasReads(wake.Key) {
 				continue
 			}
-			wake.Certain = wake.Certain && w.cuts && !w.state.observes(unit[i+1:], w.wakes[k:k+1])
-			woken = append(woken, w.waits.allowed(w.waits.reserveFor(wake))...)
-			if reads || !wake.Certain {
-				w.addLate(wake)
+			if w.unread == nil {
+				w.unread = map[blocking.Key]bool{}
 			}
+			w.unread[wake.Key] = true
 		}
-	}
-	for _, r := range woken {
-		w.noteUnpredicted(r, nil) // such as BLMOVE, which may serve the next waiter
 	}
 	return woken
 }
 
-// noteUnpredicted records the waiters that a request may affect, other than by the given wakeups.
-func (w *sequenceWakeups) noteUnpredicted(r *Request, predicted []blocking.Wake) {
-	w.state.mu.RLock()
-	affected, all := w.state.keyed.Affects(r, w.affected[:0])
-	w.state.mu.RUnlock()
-	w.affected, w.allLate = affected, w.allLate || all
-	for _, wake := range affected {
-		isPredicted := slices.ContainsFunc(predicted, func(p blocking.Wake) bool { return p.Key == wake.Key })
-		if isPredicted || r.Woken && slices.Contains(r.waiter.Keys, wake.Key) {
-			continue
-		}
-		if w.waits.isAwaited(wake.Key) {
-			w.addLate(wake)
-		}
+// endsBefore reports whether a unit must wait for waiters that are served after the sequence.
+func (w *sequenceWakeups) endsBefore(unit []*Request) bool {
+	isUnread := func(k blocking.Key) bool {
+		return w.unread[k] || w.unread[blocking.AnyKey] && w.waits.hasReads(k)
 	}
-}
-
-func (w *sequenceWakeups) addLate(wake blocking.Wake) {
-	wake = blocking.Wake{Key: wake.Key, Kind: wake.Kind}
-	if !slices.Contains(w.late, wake) {
-		w.late = append(w.late, wake)
+	if len(w.unread) > 0 && w.uses(unit, isUnread) {
+		return true
 	}
-}
-
-// observes reports whether it matters to any of the commands when the waiters for some data are
-// served. The caller must not hold the lock.
-func (s *state) observes(commands []*Request, data []blocking.Wake) bool {
-	if len(data) == 0 {
+	if w.holds.none() {
 		return false
 	}
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return slices.ContainsFunc(commands, func(c *Request) bool { return s.keyed.Observes(c, data) })
+	w.state.mu.RLock()
+	defer w.state.mu.RUnlock()
+	return w.mustWaitLocked(w.pipeline, unit...)
+}
+
+// uses reports whether any of the commands may depend on the new data of a key that matches.
+func (w *sequenceWakeups) uses(commands []*Request, matches func(blocking.Key) bool) bool {
+	if len(commands) == 0 {
+		return false
+	}
+	w.state.mu.RLock()
+	defer w.state.mu.RUnlock()
+	return slices.ContainsFunc(commands, func(c *Request) bool {
+		u := &w.holds.usage
+		w.state.keyed.Usage(c, u)
+		return u.AllKeys || u.Script || slices.ContainsFunc(u.Keys, func(use blocking.Use) bool {
+			return use.Keeps < blocking.MaxUnserved && matches(use.Key())
+		})
+	})
 }
 
 // piece returns the transaction for a range of a sequence's commands.
@@ -145,5 +134,5 @@ func (p *pieceProgress) begin(r *Request) bool {
 // answerPieces answers a sequence whose pieces have had their turn.
 func (a *application) answerPieces(r *Request) {
 	r.Exec = r.Exec[:a.pieces.commands]
-	a.answerExec(r, 0, wire.AppendSimple(nil, "OK"))
+	a.notes.answerExec(r.To, 0, wire.AppendSimple(nil, "OK"))
 }

@@ -42,11 +42,10 @@ type Keyed interface {
 	Quiet(r *Request, timeMs int64) bool
 	// Wakes appends the wakeups that a request may cause once it is logged, so that waiters can be served in the same log entry.
 	Wakes(r *Request, to []blocking.Wake) []blocking.Wake
-	// Affects appends the keys whose waiters a request may serve or fail in any way. all means every key.
-	Affects(r *Request, to []blocking.Wake) (_ []blocking.Wake, all bool)
-	// Observes reports whether it matters to a request, or to the waiters for some data, which of them
-	// runs first.
-	Observes(r *Request, data []blocking.Wake) bool
+	// Usage describes a command, which is no transaction, in u. It may reuse the buffer of u.
+	Usage(r *Request, u *blocking.Usage)
+	// IsScript is a fast way to get Usage.Script.
+	IsScript(r *Request) bool
 	// Has returns how many elements are available to pop at a key.
 	Has(k blocking.Key) blocking.Wake
 	// Stepwise reports whether a request for a key may have to run again although it does not block.

@@ -111,6 +111,7 @@ func (tm *timeouts) giveUp(reqs []*Request, readErr error) {
 		}
 	}
 	tm.p.readIndexer.wake() // reads need not wait for these batches any more
+	tm.p.proposer.settle()
 	if changes > 0 {
 		tm.p.Logger.Warn("commands timed out with an unknown outcome; replied UNCERTAIN", "code", "client-outcome-uncertain", "commands", changes)
 	}
@@ -144,6 +145,7 @@ func (tm *timeouts) restored(seen originState) {
 	tm.p.readIndexer.wake()
 	tm.p.waits.pollAll() // the snapshot may include a clock step
 	tm.p.waits.serveReady(tm.p.waits.everyKey())
+	tm.p.proposer.settle()
 	tm.p.Flush()
 }
 

@@ -37,6 +37,7 @@ type waits struct {
 	// waiter after them may be selected for data from a later request.
 	proposed  map[queueKey][]*waiter
 	unsure    map[blocking.Key]int // how many waiters of proposed each key has
+	takers    map[blocking.Key]int // how many waiters, queued or not, would consume the data of each key
 	timed     int                  // the number of waiters with a deadline
 	scheduled []blocking.Signal    // keys whose waiters must be polled because one of them was suspended or rejected
 	// nextPoll is when the poll timer fires; poke wakes it earlier.
@@ -100,7 +101,7 @@ type waiter struct {
 
 func (w *waits) init(host waitsHost) {
 	w.host, w.all, w.pass = host, make(map[*waiter]struct{}), 1
-	w.long, w.unsure = make(chan struct{}, maxLongReads), make(map[blocking.Key]int)
+	w.long, w.unsure, w.takers = make(chan struct{}, maxLongReads), make(map[blocking.Key]int), make(map[blocking.Key]int)
 	w.registry, w.proposed, w.poke = blocking.NewRegistry(), make(map[queueKey][]*waiter), syncx.NewSignal()
 }
 
@@ -146,6 +147,7 @@ func (w *waits) add(r *Request, want *blocking.Wait) {
 	r.waiter = wt
 	w.registry.Add(&wt.Waiter)
 	w.all[wt] = struct{}{}
+	w.countTaker(wt, 1)
 	w.waiting.Add(1)
 	w.verifyLater(wt, want)
 	w.rearm()
@@ -170,28 +172,33 @@ func (w *waits) everyKey() []blocking.Signal {
 	return append(blocking.Signals(keys, blocking.Scope{}), blocking.Signals(keys, blocking.ForJobs(blocking.AllJobs()))...)
 }
 
-// queuedFor reports whether any request is queued for a key, and whether any of them is a read, which
-// is never reserved.
-func (w *waits) queuedFor(k blocking.Key) (queued, reads bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.registry.Queued(k)
+// countTaker updates takers for a waiter that is added or removed. The caller holds mu.
+func (w *waits) countTaker(wt *waiter, n int) {
+	if wt.Shared || wt.Job != nil {
+		return
+	}
+	for _, k := range wt.Keys {
+		if w.takers[k] += n; w.takers[k] == 0 {
+			delete(w.takers, k)
+		}
+	}
 }
 
-// isAwaited reports whether a request is queued for a key, or may be again after its retry.
-func (w *waits) isAwaited(k blocking.Key) bool {
+// demandFor returns how many waiters would consume the data of a key. unsure is true if a retry is in
+// flight, and may get nothing. No later waiter can be reserved meanwhile.
+func (w *waits) demandFor(k blocking.Key) (takers int, unsure bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	queued, _ := w.registry.Queued(k)
-	return queued || w.unsure[k] > 0
+	takers = w.takers[k]
+	return takers, takers > 0 && w.unsure[k] > 0
 }
 
-// isUnsettled reports whether a retry for a key is in flight, and may get nothing. Its waiters are then served only after later data
-// has been applied.
-func (w *waits) isUnsettled(k blocking.Key) bool {
+// hasReads reports whether a read waits for a key. Such a waiter is never reserved.
+func (w *waits) hasReads(k blocking.Key) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.unsure[k] > 0
+	_, reads := w.registry.Queued(k)
+	return reads
 }
 
 // reserveFor selects the blocked requests that the data described by wake may serve. It marks them as in flight, and returns their
@@ -307,6 +314,7 @@ func (w *waits) remove(wt *waiter) *Request {
 	w.outcomeKnown(wt)
 	w.registry.Remove(&wt.Waiter)
 	delete(w.all, wt)
+	w.countTaker(wt, -1)
 	w.rearm()
 	w.waiting.Add(-1)
 	if wt.timer != nil {

@@ -8,9 +8,9 @@ import "github.com/millrace-io/millrace/internal/state/blocking"
 
 // unservedReads tracks the keys that have changed in the running entry while reads wait for them.
 type unservedReads struct {
-	keys     map[blocking.Key]struct{}
-	signals  int             // how many of the entry's signals keys covers
-	affected []blocking.Wake // a buffer for Keyed.Affects
+	keys    map[blocking.Key]struct{}
+	signals int            // how many of the entry's signals keys covers
+	usage   blocking.Usage // a buffer
 }
 
 // serveReadsBefore serves the blocked reads whose new data a logged request may remove.
@@ -21,7 +21,7 @@ func (a *application) serveReadsBefore(r *Request) {
 		if _, known := u.keys[s.Key]; known {
 			continue
 		}
-		if _, reads := a.p.waits.queuedFor(s.Key); reads {
+		if a.p.waits.hasReads(s.Key) {
 			if u.keys == nil {
 				u.keys = map[blocking.Key]struct{}{}
 			}
@@ -41,19 +41,19 @@ func (a *application) serveReadsBefore(r *Request) {
 }
 
 func (a *application) serveReadsAffectedBy(r *Request) {
-	u, all := &a.unserved, true
-	if r.Op != nil {
-		u.affected, all = a.p.state.keyed.Affects(r, u.affected[:0])
-	}
-	if all {
+	u := &a.unserved
+	a.p.state.keyed.Usage(r, &u.usage)
+	switch {
+	case !u.usage.Changes:
+	case u.usage.AllKeys || u.usage.Script:
 		for k := range u.keys {
 			a.serveReads(k)
 		}
-		return
-	}
-	for _, wake := range u.affected {
-		if _, waits := u.keys[wake.Key]; waits {
-			a.serveReads(wake.Key)
+	default:
+		for _, use := range u.usage.Keys {
+			if _, waits := u.keys[use.Key()]; waits && use.Keeps < blocking.MaxUnserved {
+				a.serveReads(use.Key())
+			}
 		}
 	}
 }

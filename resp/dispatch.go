@@ -23,7 +23,7 @@ func (s *Session) dispatch(sl *slot) {
 		s.postpone(sl, cmd)
 		return
 	}
-	if cmd != nil && (cmd.MayHoldConnection() || s.late.streams != nil) && s.beginsSequence(cmd, sl) {
+	if cmd != nil && (cmd.MayHoldConnection() || s.stepwise.streams != nil) && s.beginsSequence(cmd, sl) {
 		s.beginLookahead(cmd, sl)
 		return
 	}

@@ -16,7 +16,7 @@
 //
 // At a command that later ones must wait for, such as EXEC or BLPOP, a pass parses ahead
 // (lookahead.go) and submits the following commands as one request, a sequence. Later
-// commands also wait for one that may have effects after its log entry (follow_up.go).
+// commands also wait for one that may take several log entries (stepwise.go).
 //
 // With redcon, the parser only validates a request. A guard then passes it to redcon's
 // reader, and redcon's handler dispatches the command that the reader returns. Requests

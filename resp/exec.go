@@ -59,7 +59,7 @@ func (s *Session) exec(sl *slot) {
 // execRequest collects the commands for the partition. SELECT and HELLO in the transaction apply to the commands after them.
 func (s *Session) execRequest(x *execution, watches []replication.Watched) replication.Request {
 	x.tracker = s.tracker
-	r := replication.Request{Exec: []*replication.Request{}, Watch: watches, Kind: replication.Read, Proto: s.info.proto, To: x}
+	r := replication.Request{Exec: []*replication.Request{}, Watch: watches, Kind: replication.Read, Proto: s.info.proto, Pipeline: s.id, To: x}
 	db, proto, caching := s.info.db, s.info.proto, s.track.caching
 	for _, q := range x.queue {
 		q.stats.Calls.Add(1)

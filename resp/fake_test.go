@@ -379,8 +379,6 @@ func (r *fakeRouter) endWait(q *replication.Request, reply []byte, cancel bool) 
 
 func (r *fakeRouter) Retry(q *replication.Request, _ []byte) { r.Submit([]*replication.Request{q}) }
 
-func (r *fakeRouter) Awaited(_ int, key []byte) bool { return string(key) == "awaited" }
-
 func (r *fakeRouter) Stepwise(_ int, key []byte) bool {
 	return bytes.HasPrefix(key, []byte("filtered"))
 }

@@ -26,7 +26,6 @@ import (
 type batchRouter struct{ Router }
 
 func (batchRouter) Full() bool                       { return false }
-func (batchRouter) Awaited(int, []byte) bool         { return false }
 func (batchRouter) Stepwise(int, []byte) bool        { return false }
 func (batchRouter) Route(*replication.Request) error { return nil }
 

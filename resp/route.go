@@ -40,9 +40,6 @@ func (s *Session) route(sl *slot) {
 		s.refuseRoute(sl, err)
 		return
 	}
-	if s.feedsWaiters(sl) {
-		r.Holds, r.Unpredicted = true, true
-	}
 	if r.Holds {
 		s.wait, sl.final = sl, true
 	}
@@ -68,8 +65,9 @@ func (s *Session) route(sl *slot) {
 func (s *Session) buildRequest(sl *slot, args [][]byte) *replication.Request {
 	cmd, r := sl.command, &sl.req
 	r.Op, r.Args, r.Keys, r.DB, r.Proto, r.To = cmd, args, &sl.keys, s.info.db, s.info.proto, sl
+	r.Pipeline = s.id
 	if cmd.Scripts {
-		r.Note, r.Unpredicted = s.scriptNote(), true
+		r.Note = s.scriptNote()
 	} else if cmd.Has(commands.UsesFieldsets) {
 		r.Note = s.fieldsets.Note(sl.args)
 	}
@@ -97,7 +95,7 @@ func prepared(node commands.Node, cmd *commands.Command, args [][]byte) ([][]byt
 // submit adds a request to those submitted when the pass ends. If it runs a script and an earlier command such as PUBLISH has not
 // run yet, it waits for that command and blocks later ones, so that a connection's messages are published in command order.
 func (s *Session) submit(sl *slot, scripts bool) {
-	follows := s.followsLateEffects(sl, scripts)
+	follows := s.followsSteps(sl, scripts)
 	if sl.mustAwaitEarlier() || !follows || scripts && s.deferred != nil || !sl.followsLoads() {
 		sl.state, s.wait = slotHeld, sl
 		return
@@ -113,7 +111,7 @@ func (sl *slot) followsLoads() bool {
 	if !s.loads {
 		return true
 	}
-	r.Pipeline = s.id
+	r.FollowsLoads = true
 	return r.Plan == nil && (r.Sequence || r.Exec == nil && len(sl.keys.Of(sl.command, r.Args)) == 1)
 }
 

@@ -31,8 +31,6 @@ type Router interface {
 	Unblock(r *replication.Request, withError bool, done func(unblocked bool))
 	// Waits reports whether a request is currently blocked on a key, so that Unblock would unblock it.
 	Waits(*replication.Request) bool
-	// Awaited reports whether a client of this node is blocked on a key.
-	Awaited(db int, key []byte) bool
 	// Stepwise reports whether the read of a group on a key may take several log entries. In doubt, it returns true.
 	Stepwise(db int, key []byte) bool
 	// Full reports whether a partition's queue is above its limit. Sessions are then throttled until Server.Resumed is called.

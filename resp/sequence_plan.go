@@ -17,7 +17,7 @@ func (s *Session) submitSequence() {
 	}
 	q := &sequence{members: p.members}
 	q.session, q.command, q.silent, q.final = s, first.command, true, true
-	q.req = replication.Request{Sequence: true, Exec: p.members, Kind: p.kind(), Proto: s.info.proto, To: q}
+	q.req = replication.Request{Sequence: true, Exec: p.members, Kind: p.kind(), Proto: s.info.proto, Pipeline: s.id, To: q}
 	if s.server.router.Route(&q.req) != nil {
 		first.alone = true
 		s.ahead.spreads = s.ahead.spreads || first.command.SpansPartitions()
@@ -27,7 +27,7 @@ func (s *Session) submitSequence() {
 	s.fresh.addHidden(&q.slot)
 	s.wait = &q.slot
 	if p.barrier && !s.nothingBefore() {
-		q.state, s.late.unpredicted = slotHeld, true
+		q.state = slotHeld
 		return
 	}
 	s.submit(&q.slot, p.scripts)

@@ -101,13 +101,7 @@ func TestPipelineIsSubmittedInFewRounds(t *testing.T) {
 		{"another database", tx + "set b; select 1; set c", []string{"[(set a); set b]", "set c"}},
 		{"invalid arguments", tx + "set b; picky bad; set c", []string{"[(set a); set b]", "set c"}},
 		{"unfinished transaction", tx + "set b; multi; set c", []string{"[(set a); set b]"}},
-
-		{"no waiter", "rename a b; del b", []string{"rename a b; del b"}},
-		{"unpredicted data", "del a; rename a awaited; del b", []string{"del a; rename a awaited", "del b"}},
-		{"predicted data", "xadd awaited * f v; expire awaited 9; set b", []string{"xadd awaited * f v; expire awaited 9; set b"}},
-		{"scripts", "eval x 1 awaited; eval y 1 awaited; del b", []string{"eval x 1 awaited; eval y 1 awaited; del b"}},
-		{"after a script", "eval x 0; del awaited; set b", []string{"eval x 0", "del awaited", "set b"}},
-		{"transaction after a script", "eval x 0; multi; del awaited; exec", []string{"eval x 0", "(del awaited)"}},
+		{"writes that may feed blocked clients", "rename a b; eval x 0; del b", []string{"rename a b; eval x 0; del b"}},
 
 		{"plain reads", plain + ";" + plain + "; set b", []string{plain + "; " + plain + "; set b"}},
 		{"filtered read", filtered + "; set b", []string{filtered, "set b"}},

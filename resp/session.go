@@ -50,7 +50,7 @@ type Session struct {
 	now      time.Time
 	// catalogVersion is Request.CatalogVersion of the latest request; see unresolved.go.
 	catalogVersion uint64
-	late           lateEffects
+	stepwise       stepwiseReads
 	// fresh holds the reply slots of newly parsed requests that are not in replies yet. reqs holds their requests for the router.
 	fresh freshSlots
 	reqs  []*replication.Request

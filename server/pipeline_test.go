@@ -10,8 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/commands/commandstest"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
@@ -192,37 +190,33 @@ func TestBlockedClientIsServedBeforeALaterCommandOfThePipeline(t *testing.T) {
 	const push, add = "MULTI; RPUSH l a; EXEC; ", "MULTI; XADD s MAXLEN 1 1-1 f v; EXEC; "
 	const readGroup, first = "XREADGROUP GROUP g w BLOCK 0 STREAMS s >", "[[s [[1-1 [f v]]]]]"
 	const noGroup = "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option"
-	for _, level := range []uint32{feature.Sequences - 1, feature.Sequences} {
-		disk := newDisk()
-		must.OK(t, live(t, disk, commandstest.TableAt(level), func(*servertest.Client) {}))
-		p := start(t, disk, servertest.InPartitions(3))
-		c := dial(t, p)
-		for _, row := range []struct{ blocked, pipeline, replies, served string }{
-			{"BLPOP l 0", push + "LPOP l", "[1] <nil>", "[l a]"},
-			{"BLPOP l 0", push + "LPUSH l b; LLEN l", "[1] 1 1", "[l a]"},
-			{"BLPOP l 0", push + "EXPIRE l 0", "[1] 0", "[l a]"},
-			{"BLPOP l 0", push + "EVAL return(redis.call('lpop',KEYS[1])) 1 l", "[1] <nil>", "[l a]"},
-			{"BLPOP l 0; BLPOP l 0", push + "RPUSH l b; RPUSH l c; BLPOP l 0", "[1] 1 1 [l c]", "[l a] [l b]"},
-			{"BLPOP l 0", "MULTI; EVAL return(redis.call('rpush',KEYS[1],'a')) 1 l; EXEC; LPOP l", "[1] <nil>", "[l a]"},
-			{"BLPOP l 0", push + "EVAL return(redis.call('lpop','l')) 1 {l}full", "[1] <nil>", "[l a]"},
-			{"BLPOP l 0", "MULTI; EVAL return(redis.call('rpush','l','a')) 1 {l}full; EXEC; LPOP l", "[1] <nil>", "[l a]"},
-			{"BLPOP l 0", "MULTI; RENAME {l}full l; EXEC; LPOP l", "[OK] <nil>", "[l a]"},
-			{"BLPOP l 0", "MULTI; COPY {l}full l; EXEC; LPOP l", "[1] <nil>", "[l a]"},
-			{"BLMOVE l {l}to LEFT LEFT 0; BLPOP {l}to 0", push + "LPOP {l}to", "[1] <nil>", "a [{l}to a]"},
-			{readGroup, "MULTI; DEL s; EXEC; XGROUP CREATE s g 0 MKSTREAM", "[1] OK", noGroup},
-			{readGroup, add + "XREADGROUP GROUP g c STREAMS s >", "[1-1] <nil>", first},
-			{readGroup, add + "XADD s MAXLEN 1 2-1 f v", "[1-1] 2-1", first},
-			{"XREAD BLOCK 0 STREAMS s $", add + "DEL s", "[1-1] 1", first},
-		} {
-			c.Exchange(t, "DEL l s {l}full", "RPUSH {l}full a", "XGROUP CREATE s g 0 MKSTREAM")
-			waiters := blockOn(t, p, servertest.LinesOf(row.blocked)...)
-			c.WantReplies(t, row.pipeline, "[OK QUEUED "+row.replies+"]")
-			var served []any
-			for _, w := range waiters {
-				served = append(served, next(t, w))
-			}
-			wantReply(t, served, "["+row.served+"]")
+	p := start(t, newDisk(), servertest.InPartitions(3))
+	c := dial(t, p)
+	for _, row := range []struct{ blocked, pipeline, replies, served string }{
+		{"BLPOP l 0", push + "LPOP l", "[1] <nil>", "[l a]"},
+		{"BLPOP l 0", push + "LPUSH l b; LLEN l", "[1] 1 1", "[l a]"},
+		{"BLPOP l 0", push + "EXPIRE l 0", "[1] 0", "[l a]"},
+		{"BLPOP l 0", push + "EVAL return(redis.call('lpop',KEYS[1])) 1 l", "[1] <nil>", "[l a]"},
+		{"BLPOP l 0; BLPOP l 0", push + "RPUSH l b; RPUSH l c; BLPOP l 0", "[1] 1 1 [l c]", "[l a] [l b]"},
+		{"BLPOP l 0", "MULTI; EVAL return(redis.call('rpush',KEYS[1],'a')) 1 l; EXEC; LPOP l", "[1] <nil>", "[l a]"},
+		{"BLPOP l 0", push + "EVAL return(redis.call('lpop','l')) 1 {l}full", "[1] <nil>", "[l a]"},
+		{"BLPOP l 0", "MULTI; EVAL return(redis.call('rpush','l','a')) 1 {l}full; EXEC; LPOP l", "[1] <nil>", "[l a]"},
+		{"BLPOP l 0", "MULTI; RENAME {l}full l; EXEC; LPOP l", "[OK] <nil>", "[l a]"},
+		{"BLPOP l 0", "MULTI; COPY {l}full l; EXEC; LPOP l", "[1] <nil>", "[l a]"},
+		{"BLMOVE l {l}to LEFT LEFT 0; BLPOP {l}to 0", push + "LPOP {l}to", "[1] <nil>", "a [{l}to a]"},
+		{readGroup, "MULTI; DEL s; EXEC; XGROUP CREATE s g 0 MKSTREAM", "[1] OK", noGroup},
+		{readGroup, add + "XREADGROUP GROUP g c STREAMS s >", "[1-1] <nil>", first},
+		{readGroup, add + "XADD s MAXLEN 1 2-1 f v", "[1-1] 2-1", first},
+		{"XREAD BLOCK 0 STREAMS s $", add + "DEL s", "[1-1] 1", first},
+	} {
+		c.Exchange(t, "DEL l s {l}full", "RPUSH {l}full a", "XGROUP CREATE s g 0 MKSTREAM")
+		waiters := blockOn(t, p, servertest.LinesOf(row.blocked)...)
+		c.WantReplies(t, row.pipeline, "[OK QUEUED "+row.replies+"]")
+		var served []any
+		for _, w := range waiters {
+			served = append(served, next(t, w))
 		}
+		wantReply(t, served, "["+row.served+"]")
 	}
 }
 

@@ -30,11 +30,11 @@ func pushCommand(name, since, summary string, creates bool) Command {
 		Arguments:  []Argument{commands.KeyArgument, {Name: "element", Type: "string", Multiple: true}},
 		Arity:      -3, Flags: Write | DenyOOM | Fast, Categories: CatWrite | CatList | CatFast,
 		Keys:  commands.OneKey(1, "RW", "insert"),
-		Level: 2, Class: Log, Wakes: wakesForElements(keyspace.ListKind),
+		Level: 2, Class: Log, Wakes: wakesForPush,
 		Run: func(c *Call) error { return pushElements(c, strings.TrimSuffix(name, "x"), creates) },
 	}
 	if !creates {
-		command.Quiet = isMissing
+		command.Quiet, command.Wakes = isMissing, wakesNobody
 	}
 	return command
 }

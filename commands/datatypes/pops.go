@@ -126,9 +126,10 @@ func parseManyPop(args [][]byte, from int, first, last string) (p manyPop, err e
 	return p, err
 }
 
-// wakesForElements returns the Command.Wakes of commands that add all arguments after the key to a collection.
-func wakesForElements(kind keyspace.Kind) func(args [][]byte) commands.Wake {
-	return func(args [][]byte) commands.Wake {
-		return commands.Wake{Keys: args[1:2], Kind: kind, Elements: len(args) - 2, Certain: true}
-	}
+// wakesForPush implements Command.Wakes for LPUSH and RPUSH.
+func wakesForPush(args [][]byte) commands.Wake {
+	return commands.Wake{Keys: args[1:2], Kind: keyspace.ListKind, Elements: len(args) - 2, Certain: true}
 }
+
+// wakesNobody implements Command.Wakes for commands that add only to existing keys, on which no client waits.
+func wakesNobody([][]byte) commands.Wake { return commands.Wake{} }

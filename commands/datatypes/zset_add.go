@@ -168,9 +168,21 @@ func wakesForScores(args [][]byte, increments bool) commands.Wake {
 }
 
 func (o *zaddOptions) wake(args [][]byte) commands.Wake {
-	// The number of new elements is certain only for a single member without XX: several members may include duplicates, and XX adds
-	// none.
-	return commands.Wake{Keys: args[1:2], Kind: keyspace.SortedSetKind, Elements: len(o.scores), Certain: len(o.scores) == 1 && !o.onlyOld}
+	if o.onlyOld {
+		return commands.Wake{}
+	}
+	return commands.Wake{Keys: args[1:2], Kind: keyspace.SortedSetKind, Elements: o.distinctMembers(), Certain: true}
+}
+
+func (o *zaddOptions) distinctMembers() int {
+	if len(o.scores) == 1 {
+		return 1
+	}
+	members := make(map[string]struct{}, len(o.scores))
+	for i := range o.scores {
+		members[string(o.pairs[2*i+1])] = struct{}{}
+	}
+	return len(members)
 }
 
 // addScores runs ZADD and ZINCRBY.

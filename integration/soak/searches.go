@@ -101,6 +101,7 @@ func searches() ([]search, error) {
 		{"stalls and broken links", []test{{pkgDir: "replication", run: "^TestDisksStallAndLinksBreak$", args: "-stall-seed=% -stall-seeds=300"}}},
 		{"leaders die when nodes are back", []test{{pkgDir: "replication", run: "^TestLeaderDiesWhenANodeIsJustBack$", args: "-return-seed=% -return-seeds=1000"}}},
 		{"differential", []test{{pkgDir: "integration/differential", run: "^(TestDifferential|TestCollectionsAfterRestart)$", args: "-seed=% -loops=-1 -differential-commands=20000"}}},
+		{"blocked clients", []test{{pkgDir: "server", run: "^TestScenesOfBlockedClients", args: "-scene-seed=% -scenes=1000"}}},
 		{"import", []test{{pkgDir: "integration/migrate", run: "^TestImportDifferential$", args: "-seed=% -import-commands=20000"}}},
 		{"kill -9", []test{{pkgDir: "integration/crash", run: "^TestKill", args: "-seed=% -loops=-1 -cycles=5"}}},
 		{"WATCH, SCAN, caches", []test{{pkgDir: "integration/standalone", run: "^(TestWatch|TestScanWhile|TestCachesAreNeverStale|Test.*AcrossLoops)", args: "-seed=% -loops=-1"}}},

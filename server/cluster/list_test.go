@@ -31,9 +31,7 @@ func (l *list) Read(_ *replication.Request, _ int64, _ bool, out []byte) ([]byte
 	return fmt.Appendf(out, ":%d\r\n", len(l.words)), nil, replication.ReadDone
 }
 func (l *list) Quiet(*replication.Request, int64) bool { return false }
-func (l *list) Affects(*replication.Request, []blocking.Wake) ([]blocking.Wake, bool) {
-	return nil, true
-}
+func (l *list) IsScript(*replication.Request) bool     { return false }
 
 func (l *list) Stepwise(int, []byte) bool { return false }
 
@@ -41,7 +39,7 @@ func (l *list) AnyStepwise() bool { return false }
 
 func (l *list) Signaled() []blocking.Signal { return nil }
 
-func (l *list) Observes(*replication.Request, []blocking.Wake) bool { return false }
+func (l *list) Usage(*replication.Request, *blocking.Usage) {}
 
 func (l *list) Wakes(_ *replication.Request, to []blocking.Wake) []blocking.Wake { return to }
 func (l *list) Has(blocking.Key) blocking.Wake                                   { return blocking.Wake{} }

@@ -64,7 +64,7 @@ func (e *everywhere) firstRound() *round {
 	e.now = newRound(e.router, nil, e.probed)
 	e.now.whole = true
 	for _, p := range e.all() {
-		e.now.add(replication.Request{Exec: []*replication.Request{}, Proto: e.r.Proto, Pipeline: e.r.Pipeline}, p, nil)
+		e.now.add(replication.Request{Exec: []*replication.Request{}, Proto: e.r.Proto, Pipeline: e.r.Pipeline, FollowsLoads: e.r.FollowsLoads}, p, nil)
 	}
 	return e.now
 }

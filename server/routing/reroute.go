@@ -254,6 +254,5 @@ type nowhere struct{ Partition }
 func (nowhere) Cancel(q *replication.Request)                           { q.Abandon() }
 func (nowhere) Unblock(_ *replication.Request, _ bool, done func(bool)) { done(false) }
 func (nowhere) Waits(*replication.Request) bool                         { return false }
-func (nowhere) Awaited(int, []byte) bool                                { return false }
 func (nowhere) Stepwise(int, []byte) bool                               { return true }
 func (nowhere) ReturnWaiters()                                          {}

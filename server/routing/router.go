@@ -19,7 +19,6 @@ type Partition interface {
 	Cancel(*replication.Request)
 	Unblock(r *replication.Request, withError bool, done func(unblocked bool))
 	Waits(*replication.Request) bool
-	Awaited(db int, key []byte) bool
 	Stepwise(db int, key []byte) bool
 	ReturnWaiters()
 }

@@ -364,12 +364,6 @@ func (r *slotRouter) Waits(q *replication.Request) bool {
 	return routed && several.waits()
 }
 
-// Awaited implements resp.Router. While a route is paused, its waiters may be in no partition.
-func (r *slotRouter) Awaited(db int, key []byte) bool {
-	p := r.routeOfKey(db, key)
-	return p.paused.Load() || p.to().Awaited(db, key)
-}
-
 // Stepwise implements resp.Router.
 func (r *slotRouter) Stepwise(db int, key []byte) bool {
 	p := r.routeOfKey(db, key)

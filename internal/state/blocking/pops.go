@@ -6,13 +6,17 @@ import (
 	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
+// AnyKey is the key of a Wake for a command that may change keys that it does not name.
+var AnyKey = Key{DB: -1}
+
 // Wake reports that elements may have been added to a key that has waiters.
 type Wake struct {
 	Key      Key
 	Scope    Scope
 	Kind     Kind
-	Elements int  // number of elements, at least one
+	Elements int  // number of elements; 0 if unknown, and then no waiter is selected
 	Certain  bool // the elements are certain to arrive, and to remain until the waiters are served
+	Script   bool // the source is a script, which may add more than Elements
 }
 
 // Pops reports whether a waiter queued for k wants to pop elements.

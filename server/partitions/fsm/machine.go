@@ -44,7 +44,8 @@ func RequestOf(r *replication.Request) commands.Request {
 
 // commandOf is like RequestOf for a request that is only examined, so another goroutine may be running it.
 func commandOf(r *replication.Request) commands.Request {
-	return commands.Request{Command: r.Op.(*commands.Command), Args: r.Args, DBIndex: r.DB}
+	cmd, _ := r.Op.(*commands.Command)
+	return commands.Request{Command: cmd, Args: r.Args, DBIndex: r.DB}
 }
 
 func (m Machine) Begin(index uint64, timeMs int64) { m.Commands.Begin(index, timeMs) }
@@ -189,15 +190,14 @@ func (m Machine) Quiet(r *replication.Request, timeMs int64) bool {
 }
 
 func (m Machine) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wake {
-	return m.Commands.Wakes(RequestOf(r), to)
+	return m.Commands.Wakes(commandOf(r), to)
 }
 
-func (m Machine) Affects(r *replication.Request, to []blocking.Wake) (_ []blocking.Wake, all bool) {
-	return m.Commands.Affects(commandOf(r), to)
-}
+func (m Machine) Usage(r *replication.Request, u *blocking.Usage) { m.Commands.Usage(commandOf(r), u) }
 
-func (m Machine) Observes(r *replication.Request, data []blocking.Wake) bool {
-	return m.Commands.Observes(commandOf(r), data)
+func (m Machine) IsScript(r *replication.Request) bool {
+	cmd := commandOf(r).Command
+	return cmd != nil && cmd.Scripts
 }
 
 func (m Machine) Stepwise(db int, key []byte) bool { return m.Commands.Stepwise(db, key) }

@@ -1,7 +1,6 @@
 package forward
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -241,19 +240,6 @@ func (cl *Client) Waits(r *replication.Request) bool {
 	defer cl.mu.Unlock()
 	c := cl.waiters[r]
 	return c != nil && c.waits && !r.Abandoned()
-}
-
-// Awaited implements routing.Partition.
-func (cl *Client) Awaited(db int, key []byte) bool {
-	isKey := func(arg []byte) bool { return bytes.Equal(arg, key) }
-	cl.mu.Lock()
-	defer cl.mu.Unlock()
-	for r, c := range cl.waiters {
-		if c.waits && r.DB == db && slices.ContainsFunc(r.Args, isKey) {
-			return true
-		}
-	}
-	return false
 }
 
 // Stepwise implements routing.Partition. This node does not know the groups.

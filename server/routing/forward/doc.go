@@ -8,8 +8,8 @@
 //
 // Invariants:
 //
-//  1. A request executes at most once, and in order with other requests for the same keys. If a later request for one of its keys has
-//     executed first, it fails with CLUSTERDOWN.
+//  1. A request executes at most once, and in order with its connection's other requests for the same keys. If it is to be resent, and
+//     a later request for one of its keys has executed, it fails with CLUSTERDOWN.
 //  2. A request without an outcome after ten seconds fails with UNCERTAIN if it was sent and may write, and otherwise with
 //     CLUSTERDOWN. A request that is blocked on a key resumes on the next server, with the same position and deadline.
 //  3. Client-side caches are invalidated whenever a change may have been missed.
@@ -20,7 +20,7 @@
 //
 //	to the server  'G' session count heard tracks
 //	  begin                                      the first event of a session
-//	  call    number request                     see wire.go
+//	  call    number request                     see wire.go, also for the connection's ID
 //	  cancel  number
 //	  unblock number with-error
 //	  more    number wanted                      the connection has consumed a part of a long reply

@@ -39,7 +39,7 @@ func (s *session) readCall(d *decode.Reader) (*serverCall, error) {
 	r := &c.req
 	flags, err := readRequest(d, r, s.server.forwarder.o.Table)
 	r.SetForwarded(&c.forwarded)
-	r.To, r.Client = c, c
+	r.To, r.Client, r.Pipeline = c, c, pipelineOf(s.node, flags)
 	if flags&flagParts != 0 {
 		r.To = partsCall{c}
 	}

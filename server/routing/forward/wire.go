@@ -103,6 +103,22 @@ const (
 	flagStops  // replication.Stops
 )
 
+// The bits of the flags from pipelineShift on have the low bits of Request.Pipeline, plus 1. Version
+// 0.8.0 ignores them, and sends 0.
+const (
+	pipelineShift = 16
+	pipelineBits  = 18
+)
+
+// pipelineOf returns the Request.Pipeline for the flags of a node's request. If two connections get the
+// same one, they only keep their order too.
+func pipelineOf(node, flags uint64) uint64 {
+	if flags>>pipelineShift == 0 {
+		return 0
+	}
+	return 1<<62 | node>>(pipelineBits+3)<<(pipelineBits+1) | flags>>pipelineShift // above the IDs of local connections
+}
+
 // appendRequest encodes a request:
 //
 //	flags kind slots [milliseconds-left] database arguments [note]
@@ -115,6 +131,9 @@ func appendRequest(b []byte, r *replication.Request) []byte {
 		r.Sequence, r.Step.Has(replication.Begins), r.Step.Has(replication.Stops),
 	} {
 		flags |= bit(is) << i
+	}
+	if r.Pipeline != 0 {
+		flags |= (r.Pipeline%(1<<pipelineBits) + 1) << pipelineShift
 	}
 	b = appendNumbers(b, flags, uint64(r.Kind), r.SlotsVersion)
 	if r.Until != nil {

@@ -88,6 +88,7 @@ func (c *call) part(cmd *commands.Command, t *resolved, args [][]byte) *part {
 	q := &p.req
 	q.Op, q.Args, q.Keys, q.DB, q.Proto, q.To = cmd, args, &p.keys, c.q.DB, c.proto, p
 	q.InExec, q.Step, q.Client, q.Tracks = c.q.InExec, c.q.Step&^replication.Begins, c.q.Client, c.q.Tracks
+	q.Pipeline = c.q.Pipeline
 	if t != nil {
 		q.DB, q.Note = t.db, t.note
 	}

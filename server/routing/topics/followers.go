@@ -69,7 +69,7 @@ func (f *follower) recheck() {
 // awaitedFollowers returns the topics whose followers a command must wait for.
 func (r *Router) awaitedFollowers(q *replication.Request, known *catalogVersion) []*resolved {
 	cmd, _ := q.Op.(*commands.Command)
-	if h := r.handlers[cmd]; h == nil || !h.empties || inMulti(q) || cmd.KeepsEntries(q.Args, nil) {
+	if h := r.handlers[cmd]; h == nil || !h.empties || inMulti(q) || cmd.KeepsEntries(q.Args) {
 		return nil
 	}
 	return slices.DeleteFunc(known.topicsOf(q, nil), func(t *resolved) bool { return t == nil || !t.followers.any() })
