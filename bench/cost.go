@@ -114,13 +114,13 @@ func peakDiskUse(ctx context.Context, j *job) (peak float64) {
 // addValues appends n entries at full speed. n is a multiple of costWriters.
 func addValues(j *job, n int, value func() string) (time.Duration, error) {
 	if j.isNATS() {
-		nc, js, err := j.stream()
+		nc, _, err := j.stream()
 		if err != nil {
 			return 0, err
 		}
 		defer nc.Close()
 		return loadgen.Concurrently(costWriters, func(int) error {
-			return publishValues(js, j.subject(), n/costWriters, costDepth, func() []byte { return []byte(value()) })
+			return j.publishEach(nc, n/costWriters, costDepth, func(int) (string, []byte) { return j.subject(), []byte(value()) })
 		})
 	}
 	conns, err := load.DialMany(j.addr, costWriters)

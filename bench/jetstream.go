@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+	natsjs "github.com/nats-io/nats.go/jetstream"
 
 	"github.com/millrace-io/millrace/bench/load"
 	"github.com/millrace-io/millrace/internal/loadgen"
@@ -102,15 +104,24 @@ func (j *job) stream() (*nats.Conn, nats.JetStreamContext, error) {
 	}
 	js, err := nc.JetStream()
 	if err == nil {
-		_, err = js.AddStream(&nats.StreamConfig{
-			Name: j.subject(), Subjects: []string{j.subject()}, Storage: nats.FileStorage, Replicas: max(1, len(j.members)),
-		})
+		err = j.createStream(nc, natsjs.StreamConfig{Subjects: []string{j.subject()}})
 	}
 	if err != nil {
 		nc.Close()
 		return nil, nil, err
 	}
 	return nc, js, nil
+}
+
+// createStream completes the configuration of this round's stream, and creates the stream if necessary.
+func (j *job) createStream(nc *nats.Conn, config natsjs.StreamConfig) error {
+	js, err := natsjs.New(nc)
+	if err != nil {
+		return err
+	}
+	config.Name, config.Replicas, config.AllowAtomicPublish = j.subject(), max(1, len(j.members)), true
+	_, err = js.CreateStream(context.Background(), config)
+	return err
 }
 
 // subject returns the name of this round's stream.
@@ -143,62 +154,18 @@ func (j *job) publishNATS(n, depth int) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	clients := make([]nats.JetStreamContext, publishers)
+	clients := make([]*nats.Conn, publishers)
 	for i := range clients {
-		c, err := nats.Connect("nats://" + addrs[i%len(addrs)])
-		if err != nil {
+		if clients[i], err = nats.Connect("nats://" + addrs[i%len(addrs)]); err != nil {
 			return nil, err
 		}
-		defer c.Close()
-		if clients[i], err = c.JetStream(); err != nil {
-			return nil, err
-		}
+		defer clients[i].Close()
 	}
-	took, err := loadgen.Concurrently(publishers, func(i int) error { return publishWindow(clients[i], j.subject(), n, depth) })
+	took, err := loadgen.Concurrently(publishers, func(i int) error { return j.publishEach(clients[i], n, depth, j.samePayload()) })
 	if err != nil {
 		return nil, err
 	}
 	return []float64{float64(n*publishers) / took.Seconds()}, j.expectMessages(js, n*publishers)
-}
-
-func publishWindow(js nats.JetStreamContext, subject string, n, depth int) error {
-	body := []byte(payload)
-	return publishValues(js, subject, n, depth, func() []byte { return body })
-}
-
-func publishValues(js nats.JetStreamContext, subject string, n, depth int, value func() []byte) error {
-	return publishEach(js, n, depth, func(int) (string, []byte) { return subject, value() })
-}
-
-// publishEach publishes n messages, with at most depth of them unacknowledged.
-func publishEach(js nats.JetStreamContext, n, depth int, message func(i int) (subject string, value []byte)) error {
-	window := make([]nats.PubAckFuture, 0, depth)
-	for i := range n {
-		if len(window) == depth {
-			if err := acked(window); err != nil {
-				return err
-			}
-			window = window[:0]
-		}
-		f, err := js.PublishAsync(message(i))
-		if err != nil {
-			return fmt.Errorf("message %d: %w", i, err)
-		}
-		window = append(window, f)
-	}
-	return acked(window)
-}
-
-// acked waits for acknowledgements.
-func acked(window []nats.PubAckFuture) error {
-	for _, f := range window {
-		select {
-		case <-f.Ok():
-		case err := <-f.Err():
-			return err
-		}
-	}
-	return nil
 }
 
 // consumeNATS fetches and acknowledges n messages with pull consumers.
@@ -208,7 +175,7 @@ func (j *job) consumeNATS(n int) ([]float64, error) {
 		return nil, err
 	}
 	defer nc.Close()
-	if err := publishWindow(js, j.subject(), n, 1000); err != nil {
+	if err := j.publishEach(nc, n, 1000, j.samePayload()); err != nil {
 		return nil, err
 	}
 	_, err = js.AddConsumer(j.subject(), &nats.ConsumerConfig{Durable: group, AckPolicy: nats.AckExplicitPolicy, MaxAckPending: -1,

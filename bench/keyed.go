@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+	natsjs "github.com/nats-io/nats.go/jetstream"
 
 	"github.com/millrace-io/millrace/bench/load"
 	"github.com/millrace-io/millrace/internal/loadgen"
@@ -101,23 +102,20 @@ func (j keyedJob) write(n, size int, key keyChooser) (added int, rate float64, e
 
 // publishToSubjects is the counterpart of write for JetStream. It creates the stream if necessary.
 func (j keyedJob) publishToSubjects(each, size int, key keyChooser) (time.Duration, error) {
-	clients := make([]nats.JetStreamContext, publishers)
+	clients := make([]*nats.Conn, publishers)
 	for i := range clients {
 		c, err := nats.Connect("nats://" + j.addr)
 		if err != nil {
 			return 0, err
 		}
 		defer c.Close()
-		if clients[i], err = c.JetStream(); err != nil {
-			return 0, err
-		}
+		clients[i] = c
 	}
-	config := &nats.StreamConfig{Name: j.subject(), Subjects: []string{"keys.*"}, Storage: nats.FileStorage, MaxMsgsPerSubject: 1}
-	if _, err := clients[0].AddStream(config); err != nil {
+	if err := j.createStream(clients[0], natsjs.StreamConfig{Subjects: []string{"keys.*"}, MaxMsgsPerSubject: 1}); err != nil {
 		return 0, err
 	}
 	return loadgen.Concurrently(publishers, func(conn int) error {
-		return publishEach(clients[conn], each, 16, func(i int) (string, []byte) {
+		return j.publishEach(clients[conn], each, 16, func(i int) (string, []byte) {
 			return "keys." + keyName(key(conn*each+i)), []byte(randomText(size))
 		})
 	})

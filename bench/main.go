@@ -147,8 +147,8 @@ func (b *bench) find() error {
 	b.redis, b.redisBenchmark, b.nats = findProgram("redis-server"), findProgram("redis-benchmark"), findProgram("nats-server")
 	b.valkey, b.kvrocks = findProgram("valkey-server"), findProgram("kvrocks")
 	b.etcd, b.rabbitmq = findProgram("etcd"), findRabbitMQ()
-	if b.nats != "" && regexp.MustCompile(`^2\.\d\.`).MatchString(version(b.nats)) {
-		fmt.Fprintln(os.Stderr, "nats-server before 2.10 can't sync before it acknowledges")
+	if b.nats != "" && regexp.MustCompile(`^2\.(\d|1[01])\.`).MatchString(version(b.nats)) {
+		fmt.Fprintln(os.Stderr, "nats-server before 2.12 is skipped: it has no atomic batches")
 		b.nats = ""
 	}
 	if b.millrace != "" {

@@ -75,7 +75,7 @@ func (b *bench) writePage(dir string, results []*result) error {
 			all = append(all, f)
 		}
 	}
-	fmt.Fprintf(&w, "\n## Method\n\n%s\n`go run ./bench` repeats the run on your machine, against the `redis-server`, `valkey-server`, `nats-server` (2.10 or "+
+	fmt.Fprintf(&w, "\n## Method\n\n%s\n`go run ./bench` repeats the run on your machine, against the `redis-server`, `valkey-server`, `nats-server` (2.12 or "+
 		"later) and\n`rabbitmq-server` (4 or later) in `PATH`. The tables above are from %s, with `-rounds %d -write docs`.\n", method, time.Now().UTC().Format(time.DateOnly), b.rounds)
 	if i := bytes.Index(old, []byte(handWritten)); i >= 0 {
 		w.Write(old[i:])
