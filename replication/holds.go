@@ -80,12 +80,13 @@ func (p *proposer) prolong(woken []*Request, at batchProgress) {
 				pipelines[k] = p.holds.retried(k, at)
 			}
 		}
-		p.noteMoves(r, pipelines[r.waiter.Keys[0]], anywhere)
+		p.noteMoves(r, at.applied, pipelines[r.waiter.Keys[0]], anywhere)
 	}
 }
 
 // noteMoves records the keys that a retry feeds, on behalf of the connections that have woken it.
-func (p *proposer) noteMoves(retry *Request, pipelines ...[]uint64) {
+// cause is the batch in which they have done so, at the latest.
+func (p *proposer) noteMoves(retry *Request, cause uint64, pipelines ...[]uint64) {
 	if retry.waiter.Kind == blocking.Streams {
 		return
 	}
@@ -96,6 +97,7 @@ func (p *proposer) noteMoves(retry *Request, pipelines ...[]uint64) {
 		}
 		for _, pipeline := range slices.Concat(pipelines...) {
 			p.holds.add(pipeline, wake, takers, p.holds.reviewed.next)
+			p.holds.backdate(pipeline, wake.Key, cause, p.holds.reviewed)
 		}
 	}
 }
@@ -119,7 +121,7 @@ func (p *proposer) reserve(pipeline uint64, wake blocking.Wake) []*Request {
 	}
 	retries := p.waits.allowed(p.waits.reserveFor(wake))
 	for _, r := range retries {
-		p.noteMoves(r, []uint64{pipeline})
+		p.noteMoves(r, h.reviewed.next, []uint64{pipeline})
 	}
 	return retries
 }

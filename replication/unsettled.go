@@ -72,6 +72,16 @@ func (u *unsettled) add(pipeline uint64, w blocking.Wake, takers int, batch uint
 	k.elements, u.hasPlain = min(k.elements+elements, unknownElements), u.hasPlain || !w.Script
 }
 
+// backdate makes a feed begin with the batch that has caused it, whose client may have its reply already.
+func (u *unsettled) backdate(pipeline uint64, key blocking.Key, cause uint64, at batchProgress) {
+	k := u.keys[key]
+	f := k.feeds[pipeline]
+	f.first = min(f.first, cause)
+	if cause <= at.applied {
+		k.answered, k.plain = true, true
+	}
+}
+
 // keyFor returns the state of a key, which it creates if needed.
 func (u *unsettled) keyFor(key blocking.Key) *unsettledKey {
 	if key == blocking.AnyKey && u.anyKey != nil {

@@ -132,11 +132,16 @@ func (srv *Server) KillTCP(match func(*commands.ClientInfo) bool) (killed int) {
 	return killed
 }
 
-// abort closes the connection immediately. Any goroutine may call it.
+// abort closes the connection immediately. Any goroutine may call it. It ends a wait before it returns,
+// or the client could still be served, and an element that is added next would be lost.
 func (s *Session) abort() {
 	s.mu.Lock()
 	s.replies.abort()
+	blocked := s.replies.blocked()
 	s.unlockAndNotify()
+	if blocked != nil {
+		s.server.router.Cancel(&blocked.req)
+	}
 	s.server.Flush()
 }
 

@@ -589,3 +589,36 @@ func TestFilteredReadThatFindsDataRunsAfterAHalfClose(t *testing.T) {
 		admin.Must(t, "XADD s * f wanted")
 	}
 }
+
+func TestKilledClientTakesNoLaterElement(t *testing.T) {
+	p := start(t, newDisk(), onePartition)
+	c := dial(t, p)
+	for range 30 {
+		victim := dial(t, p)
+		id := victim.Must(t, "CLIENT ID")
+		must.OK(t, victim.SendLines("BLPOP k 0"))
+		p.blocked(t, 1)
+		c.WantReplies(t, fmt.Sprint("CLIENT KILL ID ", id, "; RPUSH k a; LPOP k"), "[1 1 a]")
+		p.blocked(t, 0)
+	}
+}
+
+func TestAnotherConnectionDoesNotTakeAnElementFromAChainOfMoves(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		cluster := newClockCluster(t, 3)
+		cluster.configure = onePartition
+		cluster.start()
+		for _, n := range cluster.nodes {
+			other := cluster.dial(n)
+			for range 10 {
+				for i, line := range []string{"BLMOVE k d LEFT LEFT 0", "BLMOVE d s LEFT LEFT 0", "BLPOP s 0"} {
+					must.OK(t, cluster.dial(n).SendLines(line))
+					n.blocked(t, i+1)
+				}
+				n.Must(t, "RPUSH k a")
+				other.WantReplies(t, "DEL s", "[0]")
+				n.blocked(t, 0)
+			}
+		}
+	})
+}
