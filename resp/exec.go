@@ -250,12 +250,10 @@ func (s *Session) enqueueInMulti(sl *slot) {
 		s.reject(sl, s.refusedInMulti(sl.args, commands.ErrNotInMulti))
 		return
 	}
-	q := &queued{}
+	q := s.tx.newQueued(sl.args)
 	q.command, q.stats, q.session, q.size = sl.command, sl.stats, s, sl.size
 	q.filter = sl.filter
-	sl.detach(s.pool)
-	q.args, q.keys = sl.args, sl.keys
-	sl.args, sl.keys = nil, commands.Keys{} // the slot is reused before EXEC
+	q.keys, sl.keys = sl.keys, commands.Keys{} // the slot is reused before EXEC
 	s.tx.add(q, &s.fieldsets)
 	s.updateInfo(func(i *sessionInfo) { i.queued, i.queuedBytes = len(s.tx.queue), s.tx.size })
 	if int64(s.tx.size) > s.server.limits.Load().ClientQueryBuffer {
@@ -265,7 +263,7 @@ func (s *Session) enqueueInMulti(sl *slot) {
 		s.end = aborting
 		sl.silent = true // the slot is already in the queue, and must not block it
 	}
-	s.fresh.answer(sl, wire.AppendSimple(s.pool.scratch[:0], "QUEUED"))
+	s.fresh.answer(sl, []byte("+QUEUED\r\n"))
 }
 
 // queued is one command of a transaction. It later holds the command's reply.

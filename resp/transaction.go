@@ -17,6 +17,39 @@ type transaction struct {
 	grows bool // a command may need memory, so EXEC is rejected when out of memory
 	// fieldsets is the state of the connection's fieldsets after the queued commands. It is nil if no queued command uses them.
 	fieldsets *commands.Fieldsets
+
+	// Memory for further commands, so that a long transaction needs few allocations.
+	spareCommands []queued
+	spareArgs     [][]byte
+	spareBytes    []byte
+}
+
+// maxSpare limits the bytes of each kind of spare memory.
+const maxSpare = 16 << 10
+
+// newQueued returns a command with a copy of the arguments.
+func (tx *transaction) newQueued(args [][]byte) *queued {
+	expected, size := len(tx.queue), 0 // as many commands again
+	for _, a := range args {
+		size += len(a)
+	}
+	q, own := &carve(&tx.spareCommands, 1, expected)[0], carve(&tx.spareBytes, size, expected)
+	q.args = carve(&tx.spareArgs, len(args), expected)
+	for i, a := range args {
+		n := copy(own, a)
+		q.args[i], own = own[:n:n], own[n:]
+	}
+	return q
+}
+
+// carve removes n elements from spare. If it has fewer, carve first allocates them, and some more times as many.
+func carve[T any](spare *[]T, n, more int) []T {
+	if len(*spare) < n {
+		*spare = make([]T, n+min(n*more, maxSpare/int(unsafe.Sizeof(*new(T)))))
+	}
+	taken := (*spare)[:n:n]
+	*spare = (*spare)[n:]
+	return taken
 }
 
 // needsMemory reports whether a command is rejected when maxmemory is reached. This applies to commands that may need more memory, and
