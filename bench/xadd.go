@@ -60,6 +60,10 @@ func longCase(name, variant string, depth int, goal float64, words string) *test
 		mode: always, peers: []kind{redis}, fresh: true,
 		metrics: []metric{{unit: "entries/s", goal: goal}},
 		measure: func(j *job) ([]float64, error) {
+			// The servers' defaults differ, and this is the most that Redis accepts.
+			if _, err := j.do("CONFIG", "SET", "stream-idmp-maxsize", "10000"); err != nil && name == "idmp" {
+				return nil, err
+			}
 			n := max(j.scaled(3_200_000)/depth, 1) * depth
 			rate, err := j.redisBenchmark(n, 50, depth, append(strings.Fields(words), "f", payload)...)
 			return []float64{rate}, err

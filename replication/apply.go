@@ -136,6 +136,7 @@ type application struct {
 	p        *Partition
 	notes    *notifier
 	exec     *Request // the running transaction, or nil
+	whole    Replier  // that of the running transaction or run, if it has one
 	pieces   pieceProgress
 	unserved unservedReads
 	began    time.Time

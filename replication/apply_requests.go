@@ -32,6 +32,10 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 		if i%maxPrefetched == 0 {
 			a.p.state.prefetch(reqs[i:])
 		}
+		if reqs[i].Run != nil {
+			a.runRun(reqs[i])
+			continue
+		}
 		if a.exec == nil && !a.p.waits.none() && reqs[i].logged() {
 			a.serveReadsBefore(reqs[i])
 		}
@@ -100,14 +104,14 @@ func (a *application) runLogged(r *Request) {
 	a.answer(r, a.p.applier.scratch.reply)
 }
 
-// answer replies to a request. Notifications caused by a command in a transaction are emitted with the transaction's reply, because
-// the command's own reply is only a part of it.
+// answer replies to a request. Notifications caused by a command in a transaction or a run are emitted with the reply of that
+// whole, because the command's own reply is only a part of it.
 func (a *application) answer(r *Request, reply []byte) {
-	if a.exec == nil {
+	if a.exec == nil && a.whole == nil {
 		a.notes.answer(r, reply)
 		return
 	}
-	a.notes.add(a.exec.To, r.Caused)
+	a.notes.add(a.whole, r.Caused)
 	if r.To != nil {
 		r.To.Fill(Ran, reply)
 	}
@@ -224,13 +228,13 @@ func (a *application) runExec(r *Request) {
 		return
 	}
 	begin, planned := len(a.notes.list), len(r.Exec)
-	a.exec = r
+	a.exec, a.whole = r, r.To
 	for i := 0; i < len(r.Exec); {
 		i = a.runFrom(r.Exec, i)
 	}
-	a.exec = nil
+	a.exec, a.whole = nil, nil
 	a.pieces = pieceProgress{commands: a.pieces.commands + len(r.Exec), complete: len(r.Exec) == planned}
 	reply := wire.AppendSimple(a.p.applier.scratch.reply[:0], "OK")
 	a.keep(r, Ran, reply)
-	a.notes.answerExec(r.To, begin, reply)
+	a.notes.answerWhole(r.To, begin, reply)
 }

@@ -125,6 +125,11 @@
 //   - The request of a woken waiter is batched in its node's outbox like any other. Each batch is applied once, so
 //     a waiter is served at most once, however often the batch is sent.
 //
+// # Runs
+//
+// Adjacent writes of a connection can arrive as one request (run.go). Its commands are logged and applied like single requests. The
+// proposer splits a run into those if they could be treated differently.
+//
 // # Sequences
 //
 // A connection's pipeline can arrive as one request, which is logged as a transaction (sequence.go). A blocking command in it never

@@ -102,6 +102,12 @@ func (p *proposer) noteMoves(retry *Request, cause uint64, pipelines ...[]uint64
 	}
 }
 
+// isAwaited reports whether reserve has anything to do for a wakeup.
+func (p *proposer) isAwaited(wake blocking.Wake) bool {
+	takers, _ := p.waits.demandFor(wake.Key)
+	return takers > 0 || wake.Key == blocking.AnyKey
+}
+
 // reserve returns the retries that follow a request of a connection in the next batch, for one of its wakeups.
 func (p *proposer) reserve(pipeline uint64, wake blocking.Wake) []*Request {
 	h := &p.holds
@@ -189,6 +195,8 @@ func (p *proposer) mustHold(r *Request) bool {
 		return true
 	case !r.logged():
 		return false
+	case r.Run != nil:
+		return p.anyCommand(r.Run, func(group []*Request) bool { return p.mustWaitLocked(r.Pipeline, group...) })
 	case r.Exec == nil:
 		return p.mustWaitLocked(r.Pipeline, r)
 	case len(r.Exec) == 0: // it precedes a command on all keys

@@ -44,9 +44,9 @@ func (n *notifier) hold(to Replier, reply []byte) {
 	n.list = append(n.list, notes{to: to, upto: len(n.replies), fill: true})
 }
 
-// answerExec fills the reply of a transaction. begin is the length of list when the transaction began. If its commands have caused
+// answerWhole fills the reply of a transaction or a run. begin is the length of list when it began. If its commands have caused
 // notifications since then, the reply is deferred until they are emitted.
-func (n *notifier) answerExec(to Replier, begin int, reply []byte) {
+func (n *notifier) answerWhole(to Replier, begin int, reply []byte) {
 	if to == nil {
 		return
 	}

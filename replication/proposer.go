@@ -68,9 +68,10 @@ type proposer struct {
 	internal []*Request
 	holds    holds
 	wakes    []blocking.Wake
-	stops    uint64   // the number of process stalls that were recorded in the log
-	notes    notifier // notifications caused by reads and other unlogged requests
-	buf      []byte   // for a batch that is being sent
+	decoded  []*Request // a buffer for the commands of a run
+	stops    uint64     // the number of process stalls that were recorded in the log
+	notes    notifier   // notifications caused by reads and other unlogged requests
+	buf      []byte     // for a batch that is being sent
 }
 
 func (p *proposer) free() { p.freed.Notify() }
@@ -304,7 +305,7 @@ func (p *proposer) forward(leader, pass uint64) bool {
 		return false
 	}
 	own := p.nextBatch()
-	p.forwarded.Add(uint64(len(own.reqs)))
+	p.forwarded.Add(uint64(countAll(own.reqs)))
 	p.outbox.add(own, time.Now())
 	p.buf = p.outbox.unsent(p.buf, pass, time.Now().Add(-p.giveUp), send)
 	if cap(p.buf) > 4*maxEntryBytes {
@@ -391,10 +392,14 @@ func (p *proposer) nextBatch() *batch {
 		if p.first > start && taken+size > maxEntryBytes {
 			break
 		}
+		if r.Run != nil && p.mayWake(r.Run) {
+			p.splitAt(p.first)
+			continue
+		}
 		p.reqs[p.first] = nil
 		p.first++
 		if !p.hold(r) {
-			n, taken = n+1, taken+size
+			n, taken = n+r.count(), taken+size
 			p.addTo(b, r)
 		}
 	}
@@ -409,7 +414,7 @@ func (p *proposer) nextBatch() *batch {
 // addTo appends a client's request to a batch.
 func (p *proposer) addTo(b *batch, r *Request) {
 	b.reqs = append(b.reqs, r)
-	if !r.logged() {
+	if !r.logged() || r.Run != nil {
 		return
 	}
 	if r.Sequence {

@@ -37,6 +37,10 @@ func (p *proposer) answerRun(bytes *int64) (again bool) {
 		if r.logged() && !p.state.quiet(r, now) {
 			break
 		}
+		if r.Run != nil {
+			p.splitAt(p.first)
+			continue
+		}
 		outcome = p.reader.read(r, now, false, &p.notes)
 		if outcome == ReadExpired {
 			r.log()
@@ -78,6 +82,10 @@ func (p *proposer) worthTrying(r *Request) bool {
 func (p *proposer) askHead() {
 	reqs := p.reqs[p.first:]
 	if len(reqs) == 0 || !p.needNoEntry(reqs) {
+		return
+	}
+	if p.splitRuns(0) {
+		p.askHead()
 		return
 	}
 	reqs = slices.DeleteFunc(reqs, p.hold)

@@ -132,6 +132,7 @@ func (p *proposer) refuseGrowth() {
 	if p.queue.size() <= limit {
 		return
 	}
+	p.splitRuns(limit)
 	bytes := int64(0)
 	left := slices.DeleteFunc(p.reqs[p.first:], func(r *Request) bool {
 		size := r.size()

@@ -80,7 +80,7 @@ func (re *reader) readExec(r *Request, timeMs int64, piggybacked bool, t *notifi
 	if _, ok := re.readUnit(r.Exec, r.To, timeMs, piggybacked, t); !ok {
 		return ReadExpired
 	}
-	t.answerExec(r.To, begin, wire.AppendSimple(nil, "OK"))
+	t.answerWhole(r.To, begin, wire.AppendSimple(nil, "OK"))
 	return ReadDone
 }
 

@@ -87,6 +87,8 @@ type Request struct {
 	// fills its own reply. The request's own reply comes last: OK if the commands have run, or a null array if a watched key has
 	// changed. The request is a Read if all its commands are.
 	Exec []*Request
+	// Run holds the commands of a run. See run.go.
+	Run *Run
 	// Note is optional data that the state machine needs in addition to the arguments. It is logged.
 	Note []byte
 	// Load, if not nil, loads into memory the data that the request will need. It may block on disk I/O while other requests overtake

@@ -16,7 +16,11 @@ func appendLogged(b []byte, reqs []*Request, inside bool) []byte {
 		if !r.logged() {
 			continue
 		}
-		e := entry.Request{RESP3: r.Proto == wire.RESP3, Woken: r.Woken, Internal: r.Kind == Internal, Slots: r.SlotsVersion, DB: r.DB, Args: r.Args, Note: r.Note}
+		if r.Run != nil {
+			b = append(b, r.Run.records...)
+			continue
+		}
+		e := r.record()
 		if inside {
 			e.Stops = r.Step.Has(Stops)
 		} else {
@@ -32,10 +36,15 @@ func appendLogged(b []byte, reqs []*Request, inside bool) []byte {
 	return b
 }
 
+// record returns the fields that every logged request has.
+func (r *Request) record() entry.Request {
+	return entry.Request{RESP3: r.Proto == wire.RESP3, Woken: r.Woken, Internal: r.Kind == Internal, Slots: r.SlotsVersion, DB: r.DB, Args: r.Args, Note: r.Note}
+}
+
 func countLogged(reqs []*Request) (n int) {
 	for _, r := range reqs {
 		if r.logged() {
-			n++
+			n += r.count()
 		}
 	}
 	return n
@@ -50,6 +59,9 @@ func (r *Request) size() int64 {
 }
 
 func (r *Request) measure() int64 {
+	if r.Run != nil {
+		return int64(len(r.Run.records))
+	}
 	n := int64(entry.SizeOf(r.Args, r.Note, r.Watch))
 	if r.SlotsVersion != 0 {
 		n += binary.MaxVarintLen64

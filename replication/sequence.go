@@ -118,5 +118,5 @@ func (re *reader) readSequence(r *Request, timeMs int64, piggybacked bool, notes
 		total += size
 		return ok
 	})
-	notes.answerExec(r.To, begin, wire.AppendSimple(nil, "OK"))
+	notes.answerWhole(r.To, begin, wire.AppendSimple(nil, "OK"))
 }

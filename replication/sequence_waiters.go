@@ -134,5 +134,5 @@ func (p *pieceProgress) begin(r *Request) bool {
 // answerPieces answers a sequence whose pieces have had their turn.
 func (a *application) answerPieces(r *Request) {
 	r.Exec = r.Exec[:a.pieces.commands]
-	a.notes.answerExec(r.To, 0, wire.AppendSimple(nil, "OK"))
+	a.notes.answerWhole(r.To, 0, wire.AppendSimple(nil, "OK"))
 }

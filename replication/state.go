@@ -211,11 +211,14 @@ func (s *state) readyLocked() (keys []blocking.Signal, all bool) {
 	return s.keyed.Ready()
 }
 
-// quiet reports whether a request that is to be logged would change nothing if it ran now. The caller holds the lock.
+// quiet reports whether a request that is to be logged would change nothing if it ran now. For a run, the caller must then
+// split it, and ask again. The caller holds the lock.
 func (s *state) quiet(r *Request, now int64) bool {
 	switch {
 	case s.keyed == nil:
 		return false
+	case r.Run != nil:
+		return s.beginsQuietly(r.Run, now)
 	case r.Sequence:
 		return s.stopsAtOnce(r, now)
 	}

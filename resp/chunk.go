@@ -70,6 +70,7 @@ func (r *request) detach(p *pool) {
 type pool struct {
 	chunks []*chunk
 	slots  []*slot
+	runs   []*run
 	// common is the read buffer shared by low-volume connections. Their bytes are stored back to back, so hundreds of small requests
 	// occupy one region that stays in the CPU cache.
 	common *chunk
@@ -79,10 +80,10 @@ type pool struct {
 	scratch []byte
 	call    commands.ServeCall
 	laps    Laps // measures the execution time of commands that run in the session
-	// maxChunks and maxSlots bound the free lists.
+	// maxChunks and maxSlots bound the free lists. maxChunks also applies to runs, whose size is similar.
 	maxChunks, maxSlots int
-	// idleChunks and idleSlots are the lowest lengths of the free lists since the last trim.
-	idleChunks, idleSlots int
+	// The idle counts are the lowest lengths of the free lists since the last trim.
+	idleChunks, idleSlots, idleRuns int
 }
 
 // trim drops the buffers and slots that were not needed since its last call, and returns their size.
@@ -92,7 +93,11 @@ func (p *pool) trim() (bytes int64) {
 		bytes += int64(unsafe.Sizeof(*sl)) + int64(cap(sl.reply))
 	}
 	p.chunks, p.slots = slices.Delete(p.chunks, 0, p.idleChunks), slices.Delete(p.slots, 0, p.idleSlots)
-	p.idleChunks, p.idleSlots = len(p.chunks), len(p.slots)
+	for _, r := range p.runs[:p.idleRuns] {
+		bytes += int64(r.memory())
+	}
+	p.runs = slices.Delete(p.runs, 0, p.idleRuns)
+	p.idleChunks, p.idleSlots, p.idleRuns = len(p.chunks), len(p.slots), len(p.runs)
 	return bytes
 }
 
@@ -162,6 +167,16 @@ func (p *pool) slot() *slot {
 	return new(slot)
 }
 
+func (p *pool) run() *run {
+	if n := len(p.runs); n > 0 {
+		r := p.runs[n-1]
+		p.runs[n-1] = nil
+		p.runs, p.idleRuns = p.runs[:n-1], min(p.idleRuns, n-1)
+		return r
+	}
+	return new(run)
+}
+
 // Size limits for buffers that are kept for reuse.
 const (
 	maxScratch   = 64 << 10
@@ -172,6 +187,10 @@ const (
 // recycle returns a reply slot to the pool after its request has been answered.
 func (p *pool) recycle(sl *slot) {
 	p.release(&sl.mem)
+	if r := sl.run; r != nil && len(p.runs) < p.maxChunks && cap(r.replies) <= maxScratch {
+		r.reset()
+		p.runs = append(p.runs, r)
+	}
 	if sl.final || len(p.slots) >= p.maxSlots {
 		return // not reused, because another goroutine may still reference the slot (invariant 4 in doc.go)
 	}

@@ -14,6 +14,8 @@
 // (Session.turn) recycles the session's completed requests and runs any passes that
 // have become possible.
 //
+// Adjacent writes for one partition share a slot and a request, a run (run.go).
+//
 // At a command that later ones must wait for, such as EXEC or BLPOP, a pass parses ahead
 // (lookahead.go) and submits the following commands as one request, a sequence. Later
 // commands also wait for one that may take several log entries (stepwise.go).
@@ -25,8 +27,9 @@
 //
 // Invariants:
 //
-//  1. Every request gets the next slot in its session's reply queue. Any goroutine may
-//     fill a slot, once. Replies are sent in slot order.
+//  1. Every request gets the next slot in its session's reply queue, or joins the run in
+//     the newest slot. Any goroutine may fill a slot, once, or divide the run that it was
+//     given into slots that follow the run's. Replies are sent in slot order.
 //
 //  2. Each session has one owner: its event loop, or redcon's goroutine for the
 //     connection. Only the owner parses, runs commands, writes to the connection and

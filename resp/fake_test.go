@@ -243,6 +243,12 @@ func (r *fakeRouter) close() {
 }
 
 func (r *fakeRouter) apply(q *replication.Request) {
+	if q.Run != nil {
+		for _, part := range q.Split() {
+			r.apply(part)
+		}
+		return
+	}
 	name := q.Op.(*commands.Command).Name
 	if name == "block" {
 		r.mu.Lock()

@@ -30,6 +30,9 @@ func (batchRouter) Stepwise(int, []byte) bool        { return false }
 func (batchRouter) Route(*replication.Request) error { return nil }
 
 func (batchRouter) Submit(reqs []*replication.Request) {
+	if reqs[0].Run != nil {
+		reqs = append(reqs[0].Split(), reqs[1:]...)
+	}
 	for _, r := range reqs {
 		r.To.Fill(replication.Ran, wire.AppendInt(nil, int64(len(reqs))))
 	}

@@ -45,7 +45,14 @@ func (r *returnedAdds) add(sl *slot) {
 
 // ran records the reply of a command that follows all returned ones.
 func (r returnedAdds) ran(cmd *commands.Command, db int, args [][]byte, reply []byte) {
-	if len(r) == 0 || !appends(cmd) || commands.IsError(reply) || commands.IsNull(reply) {
+	if len(r) > 0 && !commands.IsError(reply) && !commands.IsNull(reply) {
+		r.stored(cmd, db, args)
+	}
+}
+
+// stored is ran for a command that has succeeded.
+func (r returnedAdds) stored(cmd *commands.Command, db int, args [][]byte) {
+	if !appends(cmd) {
 		return
 	}
 	stream := keyspace.StreamName{DB: db, Name: string(args[1])}
@@ -79,7 +86,7 @@ func (sl *slot) mayBeOvertaken() bool {
 		if later.state != slotWaiting {
 			continue
 		}
-		if later.req.Sequence || later.command.Class == commands.Transact ||
+		if later.req.Sequence || later.run != nil || later.command.Class == commands.Transact ||
 			appends(later.command) && string(later.args[1]) == string(sl.args[1]) {
 			return true
 		}

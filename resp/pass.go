@@ -67,7 +67,7 @@ func (s *Session) begin() {
 	s.info.netIn += uint64(s.received)
 	s.info.lastUsed = s.now
 	s.mu.Unlock()
-	s.received = 0
+	s.received, s.runsPaused = 0, max(s.runsPaused-1, 0)
 	s.pool.laps.Stop()
 	s.full = s.server.router.Full()
 }
@@ -116,7 +116,7 @@ func (s *Session) enqueue() {
 	s.base = s.loadLocked()
 	s.mu.Unlock()
 	s.stats.Commands.Add(uint64(s.fresh.count))
-	s.fresh = freshSlots{}
+	s.fresh, s.joinable = freshSlots{}, nil
 }
 
 // commit adds the newly parsed requests to the reply queue, and submits those that need a partition.

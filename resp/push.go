@@ -160,6 +160,8 @@ func slotOf(to replication.Replier) *slot {
 		return to.slot
 	case member:
 		return to.slot
+	case *run:
+		return to.slot
 	}
 	return nil
 }

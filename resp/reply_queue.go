@@ -12,7 +12,7 @@ import (
 type replyQueue struct {
 	slots         slotList // the first unanswered request and all requests after it
 	done          slotList // answered and dequeued slots, waiting to be recycled
-	unfilled      int      // slots without a reply
+	unfilled      int      // commands without a reply
 	unfilledBytes int      // size of their requests
 	recentSize    int      // size of the largest recent reply; decays by an eighth with each reply
 
@@ -56,7 +56,7 @@ func (q *replyQueue) enqueue(fresh slotList) {
 		if sl.state == slotFilled {
 			q.kept += len(sl.reply)
 		} else {
-			q.unfilled++
+			q.unfilled += 1 + sl.joined
 			q.unfilledBytes += sl.size
 		}
 		sl = next
@@ -70,7 +70,7 @@ func (q *replyQueue) enqueue(fresh slotList) {
 // fill sets the reply of a queued request, and moves the replies that are ready to the output buffer.
 func (q *replyQueue) fill(sl *slot, reply []byte) {
 	sl.state = slotFilled
-	q.unfilled--
+	q.unfilled -= 1 + sl.joined
 	q.unfilledBytes -= sl.size
 	q.noteSize(len(reply))
 	switch {
@@ -88,6 +88,26 @@ func (q *replyQueue) fill(sl *slot, reply []byte) {
 		q.releaseHeld()
 	}
 	q.popAnswered()
+}
+
+// keep buffers the first replies of a run, so that they count toward the output limit.
+func (q *replyQueue) keep(sl *slot, replies []byte) {
+	if q.admit(len(replies)) {
+		sl.reply = append(sl.reply, replies...)
+		q.kept += len(replies)
+	}
+}
+
+// fillRun is fill for the remaining replies of a run. largest is the size of its largest reply.
+func (q *replyQueue) fillRun(sl *slot, replies []byte, largest int) {
+	if len(sl.reply) > 0 {
+		q.kept -= len(sl.reply)
+		replies, sl.reply = append(sl.reply, replies...), nil
+	}
+	recent := q.recentSize
+	q.fill(sl, replies)
+	q.recentSize = recent
+	q.noteSize(largest)
 }
 
 // noteSize records the size of a reply.

@@ -100,7 +100,9 @@ func (s *Session) submit(sl *slot, scripts bool) {
 		sl.state, s.wait = slotHeld, sl
 		return
 	}
-	s.reqs = append(s.reqs, &sl.req)
+	if !s.joinRun(sl) {
+		s.reqs = append(s.reqs, &sl.req)
+	}
 }
 
 // followsLoads keeps the order of a connection's requests while some of them load cold entries. It returns false if the request must

@@ -38,8 +38,15 @@ func startPipeline(t *testing.T, level uint32, pipeline string) scripted {
 	return s
 }
 
-// describe shows a sequence in brackets, and a transaction in parentheses.
+// describe shows a sequence in brackets, a transaction in parentheses, and a run in braces.
 func describe(q *replication.Request) string {
+	if q.Run != nil {
+		var texts []string
+		for _, part := range q.Parts() {
+			texts = append(texts, describe(part))
+		}
+		return "{" + strings.Join(texts, "; ") + "}"
+	}
 	if q.Exec == nil {
 		return string(bytes.Join(q.Args, []byte(" ")))
 	}
@@ -64,9 +71,31 @@ func describe(q *replication.Request) string {
 // submitted waits for the next requests, which must be those that the session submits together.
 func (s scripted) submitted(want string) (requests []*replication.Request) {
 	s.t.Helper()
+	return s.match(s.takeHeld(), want)
+}
+
+// submittedApart is like submitted, and splits runs first.
+func (s scripted) submittedApart(want string) (requests []*replication.Request) {
+	s.t.Helper()
+	for _, q := range s.takeHeld() {
+		if q.Run != nil {
+			requests = append(requests, q.Split()...)
+		} else {
+			requests = append(requests, q)
+		}
+	}
+	return s.match(requests, want)
+}
+
+func (s scripted) takeHeld() (requests []*replication.Request) {
 	r := s.f.router
 	r.await(func() bool { return len(r.held) > 0 })
 	r.set(func() { requests, r.held = r.held, nil })
+	return requests
+}
+
+func (s scripted) match(requests []*replication.Request, want string) []*replication.Request {
+	s.t.Helper()
 	var got []string
 	for _, q := range requests {
 		got = append(got, describe(q))
@@ -176,7 +205,7 @@ func TestReturnedAddIsNeverStoredAfterALaterOne(t *testing.T) {
 		{"multi; set a; exec", "(set a)", false},
 	} {
 		s := startPipeline(t, feature.Newest, first+";"+row.later)
-		requests := s.submitted(first + "; " + row.submitted)
+		requests := s.submittedApart(first + "; " + row.submitted)
 		s.reply(requests[0], replication.NotRun, returned)
 		s.run(requests[1])
 		if row.overtakes {
@@ -189,7 +218,7 @@ func TestReturnedAddIsNeverStoredAfterALaterOne(t *testing.T) {
 
 	adds := []string{first, "xadd t * n 2", "xadd t * n 3"}
 	s := startPipeline(t, feature.Newest, strings.Join(adds, ";"))
-	for _, q := range slices.Backward(s.submitted(strings.Join(adds, "; "))) {
+	for _, q := range slices.Backward(s.submittedApart(strings.Join(adds, "; "))) {
 		s.reply(q, replication.NotRun, returned)
 	}
 	for _, add := range adds {

@@ -51,6 +51,9 @@ type Session struct {
 	// catalogVersion is Request.CatalogVersion of the latest request; see unresolved.go.
 	catalogVersion uint64
 	stepwise       stepwiseReads
+	// joinable is the newest request of reqs, if the next may form a run with it. runsPaused counts passes; see runPause.
+	joinable   *slot
+	runsPaused int
 	// fresh holds the reply slots of newly parsed requests that are not in replies yet. reqs holds their requests for the router.
 	fresh freshSlots
 	reqs  []*replication.Request

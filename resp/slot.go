@@ -36,9 +36,13 @@ type slot struct {
 	// filter removes the fields that the client cannot parse. No reply that it applies to is sent in parts.
 	filter compat.Filter
 
+	// run is set if later commands have joined the slot's. size then includes them.
+	run *run
+
 	// The fields below are protected by the session's lock once the slot is queued.
-	state slotState
-	reply []byte // buffered until all earlier requests are answered
+	joined int // the number of commands that the slot answers, minus 1
+	state  slotState
+	reply  []byte // buffered until all earlier requests are answered
 	// trailing holds the messages to send immediately after the reply: messages to this client that the command caused, later messages
 	// that must follow them, and invalidations of keys that the command read.
 	trailing []byte
@@ -153,6 +157,17 @@ func (l *slotList) push(sl *slot) {
 	l.tail = sl
 }
 
+// insertAfter adds slots after one that is in the list.
+func (l *slotList) insertAfter(at *slot, slots []*slot) {
+	for _, sl := range slots {
+		sl.next, at.next = at.next, sl
+		if l.tail == at {
+			l.tail = sl
+		}
+		at = sl
+	}
+}
+
 func (l *slotList) pop() {
 	l.head = l.head.next
 	if l.head == nil {
@@ -165,7 +180,7 @@ func (l *slotList) pop() {
 type freshSlots struct {
 	slots      slotList
 	count      int
-	waiting    int // slots without a reply
+	waiting    int // commands without a reply
 	bytes      int // size of the requests
 	replyBytes int
 }
@@ -175,6 +190,9 @@ func (f *freshSlots) add(sl *slot) {
 	f.count++
 	f.waiting++
 }
+
+// removeAfter removes the newest slot, whose command has joined the run in the slot before it.
+func (f *freshSlots) removeAfter(run *slot) { run.next, f.slots.tail = nil, run }
 
 // addHidden adds a slot that is no command of the client.
 func (f *freshSlots) addHidden(sl *slot) {

@@ -70,6 +70,9 @@ func (s *Session) collect() (parked *slot) {
 	}
 	for sl := done.head; sl != nil; {
 		next := sl.next
+		if sl.run != nil && sl.run.wasSplit {
+			s.runsPaused = runPause
+		}
 		s.pool.recycle(sl)
 		sl = next
 	}

@@ -63,6 +63,11 @@ func ReadBatch(encoded []byte) (Batch, error) {
 	return b, b.checkEnd()
 }
 
+// Requests returns a batch without a header, for a number of requests that Request.AppendTo has encoded.
+func Requests(encoded []byte, count int) Batch {
+	return Batch{Count: uint64(count), kind: kindBatch, rest: encoded}
+}
+
 // Next decodes the next request into r, reusing r.Args. The caller must use Count and Transaction.Commands to ensure that there is
 // one.
 func (b *Batch) Next(r *Request) error {

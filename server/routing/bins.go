@@ -36,6 +36,12 @@ func (b *bins) add(q *replication.Request) {
 
 // addAnew reroutes and adds a request whose route was replaced.
 func (b *bins) addAnew(q *replication.Request) {
+	if q.Run != nil { // its keys may be in different partitions now
+		for _, part := range q.Split() {
+			b.addAnew(part)
+		}
+		return
+	}
 	if again := b.router.routeToSuccessor(q); again != nil {
 		b.add(again)
 		return

@@ -60,7 +60,7 @@ func (c *pipeliner) draw() *pipeline {
 		maxPause: c.w.Block / 50,
 	}
 	units := []func(){
-		d.plainWrite, d.plainWrite, d.plainWrite, d.read, d.read, d.keyless, d.keyless,
+		d.plainWrite, d.plainWrite, d.manyWrites, d.read, d.read, d.keyless, d.keyless,
 		d.commit, d.commit, d.commit, d.commitAndLeave, d.commitAcrossJournals, d.selectInTransaction,
 		d.findData, d.findData, d.readBacklog, d.timeOut, d.awaitPartner,
 	}
@@ -111,6 +111,14 @@ func (d *drawing) transaction(end string, queue func()) *step {
 }
 
 func (d *drawing) plainWrite() { d.write(d.journal, nil) }
+
+// manyWrites draws writes that the node combines into runs. A split can separate their two journals.
+func (d *drawing) manyWrites() {
+	two := [...]*journal{d.journal, d.anyJournal()}
+	for range 2 + d.rng.IntN(30) {
+		d.write(two[d.rng.IntN(2)], nil)
+	}
+}
 
 // lastEntry is the command that reads the last entry of a journal.
 const lastEntry = "XREVRANGE %s + - COUNT 1"

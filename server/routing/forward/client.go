@@ -136,6 +136,7 @@ func (cl *Client) Submit(reqs []*replication.Request) {
 
 // put is like Submit, but wakes no goroutine.
 func (cl *Client) put(reqs []*replication.Request) {
+	reqs = withoutRuns(reqs)
 	now, bytes := time.Now(), int64(0)
 	cl.mu.Lock()
 	if cl.closed {
@@ -164,6 +165,21 @@ func (cl *Client) put(reqs []*replication.Request) {
 	cl.backlog.Add(bytes)
 	cl.mu.Unlock()
 	cl.forwarded.Add(uint64(len(reqs)))
+}
+
+// withoutRuns splits the runs among some requests, because a server keeps the reply of each forwarded request for a resend.
+func withoutRuns(reqs []*replication.Request) (all []*replication.Request) {
+	if !slices.ContainsFunc(reqs, func(r *replication.Request) bool { return r.Run != nil }) {
+		return reqs
+	}
+	for _, r := range reqs {
+		if r.Run != nil {
+			all = append(all, r.Split()...)
+		} else {
+			all = append(all, r)
+		}
+	}
+	return all
 }
 
 func sizeOf(r *replication.Request) (bytes int64) {
