@@ -180,7 +180,7 @@ func (e Event) MarshalJSON() ([]byte, error) {
 	default:
 		out["data_base64"] = e.Data
 	}
-	return json.Marshal(out)
+	return EncodeJSON(out)
 }
 
 // UnmarshalJSON decodes an event in structured mode.

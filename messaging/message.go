@@ -3,6 +3,7 @@ package messaging
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"time"
 )
 
@@ -50,9 +51,15 @@ func Chain(h Handler, outermostFirst ...Middleware) Handler {
 // JSON returns a Handler for messages whose value is the JSON of a T. A message that can't be decoded becomes a dead letter at once.
 //
 // If the strings of a Plain message do not decode, the fields whose Go type is not a string are
-// parsed as JSON.
+// parsed as JSON. A []byte gets the stored bytes. Numbers are decoded as by DecodeJSON.
 func JSON[T any](f func(ctx context.Context, m Message, v T) error) Handler {
-	return decoding(decodeJSON[T], f)
+	hasBytes := containsBytes(reflect.TypeFor[T](), map[reflect.Type]bool{})
+	return decoding(func(m Message, v *T) error {
+		if m.Plain {
+			return decodePlain(&m, v, hasBytes)
+		}
+		return DecodeJSON(m.Value, v)
+	}, f)
 }
 
 // Typed is like JSON, for another encoding. decode receives a *T.

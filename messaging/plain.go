@@ -17,21 +17,62 @@ import (
 // Each field is decoded on trial, by itself. That costs more than reading the type with reflection,
 // but leaves the rules for tags, case and embedding to encoding/json.
 
-// decodeJSON decodes the value of a message.
-func decodeJSON[T any](m Message, v *T) error {
-	err := json.Unmarshal(m.Value, v)
-	if err == nil || !m.Plain {
-		return err
+// decodePlain decodes the value of a Plain message. hasBytes is the result of containsBytes for T.
+func decodePlain[T any](m *Message, v *T, hasBytes bool) error {
+	if !hasBytes && json.Unmarshal(m.Value, v) == nil {
+		return nil
 	}
 	var fields map[string]json.RawMessage
-	if json.Unmarshal(m.Value, &fields) != nil {
-		return err
+	if json.Unmarshal(m.Value, &fields) != nil || fields == nil {
+		return DecodeJSON(m.Value, v)
 	}
+	texts := map[string]string{} // of the fields that are not bytes
 	for name, quoted := range fields {
-		fields[name] = plainField[T](name).convert(quoted, m.Headers)
+		var text string
+		if json.Unmarshal(quoted, &text) != nil {
+			continue
+		}
+		if exact, has := m.Headers[name]; has { // one of the fields is binary
+			text = exact
+		}
+		switch {
+		case !plainField[T](name).isBytes():
+			texts[name] = text
+		case text == "null":
+			fields[name] = json.RawMessage(text)
+		default:
+			fields[name], _ = json.Marshal([]byte(text)) // never fails
+		}
+	}
+	if hasBytes && json.Unmarshal(objectOf(fields), v) == nil {
+		return nil
+	}
+	for name, text := range texts {
+		fields[name] = plainField[T](name).convert(fields[name], text)
 	}
 	*v = *new(T)
-	return json.Unmarshal(objectOf(fields), v)
+	return DecodeJSON(objectOf(fields), v)
+}
+
+// containsBytes reports whether a value of type t may have a field or a map value of type []byte.
+func containsBytes(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if seen[t] {
+		return false
+	}
+	seen[t] = true
+	switch t.Kind() {
+	case reflect.Slice:
+		return t.Elem().Kind() == reflect.Uint8
+	case reflect.Pointer, reflect.Map:
+		return containsBytes(t.Elem(), seen)
+	case reflect.Struct:
+		for f := range t.Fields() {
+			if containsBytes(f.Type, seen) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // objectOf returns a JSON object. Unlike json.Marshal, it does not reformat the values.
@@ -50,16 +91,14 @@ func objectOf(fields map[string]json.RawMessage) []byte {
 // plainField is the name of a field of an entry that is decoded into a T.
 type plainField[T any] string
 
-// convert returns the JSON that suits the field's type, given its text as a JSON string. headers has
-// the exact bytes of the fields if one of them is binary.
-func (f plainField[T]) convert(quoted json.RawMessage, headers map[string]string) json.RawMessage {
-	var text string
-	if json.Unmarshal(quoted, &text) != nil {
-		return quoted
-	}
-	if exact, has := headers[string(f)]; has {
-		text = exact
-	}
+// isBytes reports whether encoding/json decodes the field from base64.
+func (f plainField[T]) isBytes() bool {
+	_, err := f.decode(json.RawMessage(`"!"`))
+	return errors.As(err, new(base64.CorruptInputError))
+}
+
+// convert returns the JSON that suits the field's type, given its text and that text as a JSON string.
+func (f plainField[T]) convert(quoted json.RawMessage, text string) json.RawMessage {
 	parsed := json.RawMessage(text)
 	readings := []json.RawMessage{parsed, quoted}
 	switch start := strings.TrimSpace(text); {
@@ -75,9 +114,6 @@ func (f plainField[T]) convert(quoted json.RawMessage, headers map[string]string
 		switch {
 		case err == nil:
 			return reading
-		case errors.As(err, new(base64.CorruptInputError)):
-			encoded, _ := json.Marshal([]byte(text)) // never fails
-			return encoded
 		case wellTyped == nil && !isTypeError(err):
 			wellTyped = reading
 		}
@@ -97,7 +133,7 @@ func (f plainField[T]) isString() bool {
 
 // decode decodes an object that has only this field.
 func (f plainField[T]) decode(value json.RawMessage) (v T, err error) {
-	err = json.Unmarshal(objectOf(map[string]json.RawMessage{string(f): value}), &v)
+	err = DecodeJSON(objectOf(map[string]json.RawMessage{string(f): value}), &v)
 	return v, err
 }
 

@@ -58,7 +58,7 @@ func (s *shop) showOrder(ctx context.Context, m messaging.Message, o Order) erro
 		return messaging.Permanent(err)
 	}
 	status := saga.Status(strings.TrimPrefix(e.Type, "saga."))
-	line, err := json.Marshal(Line{status, o})
+	line, err := messaging.EncodeJSON(Line{status, o})
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ func apply(b *Book, e messaging.Event) error {
 func (s *shop) book(ctx context.Context, book, key string, n int) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	data, err := json.Marshal(Booking{Key: key, Now: n})
+	data, err := messaging.EncodeJSON(Booking{Key: key, Now: n})
 	if err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (s *shop) handleBooking(ctx context.Context, m messaging.Message) (reply me
 			return nil, nil
 		}
 		g.Before = before
-		data, err := json.Marshal(g)
+		data, err := messaging.EncodeJSON(g)
 		return []messaging.Event{{Type: "booked", Data: data}}, err
 	})
 	return reply, err

@@ -33,7 +33,7 @@ func book(ctx context.Context, accounts eventstore.Aggregate[Account], id string
 		if a.Cents+cents < 0 {
 			return nil, fmt.Errorf("%s has only %d", id, a.Cents)
 		}
-		data, err := json.Marshal(Booked{cents})
+		data, err := messaging.EncodeJSON(Booked{cents})
 		return []messaging.Event{{Type: "booked", Data: data}}, err
 	})
 }

@@ -88,7 +88,11 @@ func TestFieldsOfAPlainEntryAreDecodedByTheirType(t *testing.T) {
 	checkField(t, "[1]", any([]any{1.0}))
 	checkField(t, "ann", any("ann"))
 
-	checkField(t, "dGVh", []byte("tea"))
+	checkField(t, "7.0", 7)
+	checkField(t, "9007199254740993", any(json.Number("9007199254740993")))
+
+	checkField(t, "dGVh", []byte("dGVh"))
+	checkField(t, "[1]", []byte("[1]"))
 	checkField(t, "150", []byte("150"))
 	checkField(t, "no base64!", []byte("no base64!"))
 	checkField(t, "\xff\x00\"é", []byte("\xff\x00\"é"))
@@ -136,6 +140,16 @@ func TestPlainEntryThatDecodesAsStringsIsNotParsed(t *testing.T) {
 	m := plainEntry("cents", "150", "note", "null")
 	checkDecoded(t, m, job{"150", new("null")})
 	checkDecoded(t, m, map[string]any{"cents": "150", "note": "null"})
+}
+
+func TestBytesOfAPlainEntryAreNotBase64(t *testing.T) {
+	type job struct {
+		Hash  []byte
+		Cents any
+	}
+	m := plainEntry("hash", "deadbeef", "cents", "1500")
+	checkDecoded(t, m, job{[]byte("deadbeef"), "1500"})
+	checkDecoded(t, m, map[string][]byte{"hash": []byte("deadbeef"), "cents": []byte("1500")})
 }
 
 func TestUndecodablePlainEntryNamesTheWrongField(t *testing.T) {

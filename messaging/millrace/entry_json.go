@@ -1,9 +1,10 @@
 package millrace
 
 import (
-	"encoding/json"
 	"fmt"
 	"unicode/utf8"
+
+	"github.com/millrace-io/millrace/messaging"
 )
 
 // json returns the fields of an entry as a JSON object. lossless reports whether every decoder can read the object without loss.
@@ -20,7 +21,7 @@ func (e *entry) json() (object []byte, lossless bool) {
 		lossless = lossless && utf8.ValidString(f.name) && utf8.ValidString(f.value)
 	}
 	if lossless && len(values) == len(e.fields) {
-		object, _ = json.Marshal(values) // encoding strings never fails
+		object, _ = messaging.EncodeJSON(values) // encoding strings never fails
 		return object, true
 	}
 	object = append(object, '{')

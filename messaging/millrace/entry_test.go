@@ -29,7 +29,7 @@ var entryRows = []struct {
 	{"written by 0.3.0", []any{"id", generatedID, "key", "ann", "data", "x", "h", "1", "Millrace-Headers", "data=2"}, generatedID, "ann", "x", headers{"h": {"1"}, "data": {"2"}}},
 	{"with an ID of its own", []any{"id", "7", "data", "paid"}, "7", "", "paid", nil},
 	{"with the same ID again", []any{"id", "7", "data", "paid"}, "7", "", "paid", nil},
-	{"text fields", []any{"to", "<ann>", "id", "7"}, "", "", `{"id":"7","to":"\u003cann\u003e"}`, nil},
+	{"text fields", []any{"to", "<ann>", "id", "7"}, "", "", `{"id":"7","to":"<ann>"}`, nil},
 	{"binary field", []any{"blob", "\xff\x00\"é"}, "", "", `{"blob":"\udcff\u0000\"é"}`, headers{"blob": {"\xff\x00\"é"}}},
 	{"binary name", []any{"\xfe", "1"}, "", "", `{"\udcfe":"1"}`, headers{"\xfe": {"1"}}},
 	{"repeated field", []any{"tag", "a", "key", "k", "tag", "b"}, "", "k", `{"tag":"a","key":"k","tag":"b"}`, headers{"tag": {"a", "b"}, "key": {"k"}}},

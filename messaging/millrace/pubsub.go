@@ -50,7 +50,7 @@ func (c *channels) Publish(ctx context.Context, msgs ...messaging.Message) error
 	_, err := c.client.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for _, m := range msgs {
 			packed := messaging.PackMessage(&m, func(name, _ string) bool { return len(m.HeaderValues(name)) > 1 })
-			text, err := json.Marshal(wire{m.ID, m.Key, m.Time, m.Headers, m.Value, packed})
+			text, err := messaging.EncodeJSON(wire{m.ID, m.Key, m.Time, m.Headers, m.Value, packed})
 			if err != nil {
 				return messaging.Permanent(err)
 			}

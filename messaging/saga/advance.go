@@ -3,7 +3,6 @@ package saga
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime/debug"
@@ -27,7 +26,7 @@ func (w *worker[S]) advance(ctx context.Context, r record, attempt int) (next re
 		return r, nil
 	}
 	var s S
-	if err := json.Unmarshal(r.data, &s); err != nil {
+	if err := messaging.DecodeJSON(r.data, &s); err != nil {
 		return r.as(Stuck), fmt.Errorf("read the state: %w", err)
 	}
 	f := step.Undo
@@ -73,7 +72,7 @@ func (w *worker[S]) call(ctx context.Context, f func(ctx context.Context, key st
 		return nil, messaging.ErrDeliveries
 	}
 	err = f(ctx, key, s)
-	data, encodeErr := json.Marshal(s)
+	data, encodeErr := messaging.EncodeJSON(s)
 	if encodeErr != nil {
 		encodeErr = hopeless(fmt.Errorf("store the state: %w", encodeErr))
 	}

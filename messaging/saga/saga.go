@@ -2,7 +2,6 @@ package saga
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -65,7 +64,7 @@ const Group = "saga"
 // Start starts a saga. When it returns nil, the saga is stored, and will be done or undone. If a saga with this ID exists, Start does
 // nothing, so it is safe to retry after an error.
 func (sa *Saga[S]) Start(ctx context.Context, id string, s S) error {
-	data, err := json.Marshal(s)
+	data, err := messaging.EncodeJSON(s)
 	if err != nil {
 		return messaging.Permanent(fmt.Errorf("store the state of %s: %w", id, err))
 	}
@@ -80,7 +79,7 @@ func (sa *Saga[S]) Start(ctx context.Context, id string, s S) error {
 func (sa *Saga[S]) Status(ctx context.Context, id string) (status Status, s S, err error) {
 	r, err := sa.last(ctx, id)
 	if err == nil && r.status != "" {
-		err = json.Unmarshal(r.data, &s)
+		err = messaging.DecodeJSON(r.data, &s)
 	}
 	return r.status, s, err
 }
