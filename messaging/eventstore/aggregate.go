@@ -67,13 +67,13 @@ func (a Aggregate[S]) replay(ctx context.Context, id string, s snapshot[S]) (sna
 			return s, err
 		}
 		if !fits {
-			fits = e.ID == s.Event
+			fits = e.ID == s.Event && e.Time.UnixNano() == s.Time
 			if !fits {
 				break
 			}
 			continue
 		}
-		s.Version, s.Event = s.Version+1, e.ID
+		s.Version, s.Event, s.Time = s.Version+1, e.ID, e.Time.UnixNano()
 		if err := a.Apply(&s.State, e); err != nil {
 			return s, fmt.Errorf("apply event %d of %s, %s: %w", s.Version, id, e.Type, err)
 		}

@@ -1,9 +1,12 @@
 package eventstore_test
 
 import (
+	"os"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/eventstore"
 	"github.com/millrace-io/millrace/messaging/millracetest"
@@ -62,5 +65,43 @@ func TestSnapshots(t *testing.T) {
 	}
 	if keys := s.Broker.Client().Keys(t.Context(), "*").Val(); len(keys) != 1 {
 		t.Errorf("keys %v are left, want the topic only", keys)
+	}
+}
+
+func TestSnapshotExpiresWithItsEvents(t *testing.T) {
+	t.Parallel()
+	server, ctx := millracetest.Run(t), t.Context()
+	s := &eventstore.Store{Broker: open(t, server.URL()), Topic: "orders"}
+	add := func() {
+		must.Get(s.Append(ctx, "7", 0, slices.Repeat([]messaging.Event{{ID: "reused", Type: "noted"}}, 100)...))(t)
+	}
+	count := func(s *whole) { s.Events++ }
+	add()
+	must.OK(t, s.Expire(ctx, "7", time.Hour))
+	load(t, s, "whole", count)
+	stored := must.Get(s.Broker.Client().HGet(ctx, "{orders}.snapshots.7", "whole").Result())(t)
+	server.Advance(2 * time.Hour)
+	if n := s.Broker.Client().Exists(ctx, "{orders}.snapshots.7").Val(); n != 0 {
+		t.Error("the snapshot has outlived its events")
+	}
+
+	// Version 0.8.0 has left such snapshots behind.
+	must.OK(t, s.Broker.Client().HSet(ctx, "{orders}.snapshots.7", "whole", stored).Err())
+	add()
+	if _, applied := load(t, s, "whole", count); applied != 100 {
+		t.Errorf("a new aggregate was built from %d of its 100 events", applied)
+	}
+}
+
+func TestStoredSnapshotsAreRead(t *testing.T) {
+	t.Parallel()
+	s := &eventstore.Store{Broker: open(t, millracetest.Run(t).URL()), Topic: "orders"}
+	must.Get(s.Append(t.Context(), "7", 0, slices.Repeat([]messaging.Event{{ID: "e", Type: "noted", Time: time.Unix(1, 2)}}, 100)...))(t)
+	for version, want := range map[string]int{"1": 100, "2": 0} { // the first lacks the time, and so is rebuilt
+		stored := must.Get(os.ReadFile("testdata/snapshot-" + version + ".golden"))(t)
+		must.OK(t, s.Broker.Client().HSet(t.Context(), "{orders}.snapshots.7", "whole", stored).Err())
+		if state, applied := load(t, s, "whole", func(s *whole) { s.Events++ }); state.Events != 100 || applied != want {
+			t.Errorf("format %s: %d events in the state, %d were read", version, state.Events, applied)
+		}
 	}
 }

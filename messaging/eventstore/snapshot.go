@@ -2,12 +2,12 @@ package eventstore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"reflect"
 
+	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
@@ -16,6 +16,7 @@ import (
 type snapshot[S any] struct {
 	Version int64
 	Event   string // the ID of the event with this version
+	Time    int64  // its time in Unix ns, as a new aggregate may reuse the ID; version 0.8.0 omits it
 	State   S
 }
 
@@ -42,10 +43,10 @@ func (a Aggregate[S]) loadSnapshot(ctx context.Context, id string) snapshot[S] {
 	return s
 }
 
-// saveSnapshot stores a snapshot. Nothing depends on it, so errors are ignored. A state that does not survive a JSON round trip, for
+// saveSnapshot stores a snapshot, which expires with its events. Nothing depends on it, so errors are ignored. A state that does not survive a JSON round trip, for
 // example because it has unexported fields, gets no snapshot.
 func (a Aggregate[S]) saveSnapshot(ctx context.Context, id string, s snapshot[S]) {
-	data, err := json.Marshal(s)
+	data, err := messaging.EncodeJSON(s)
 	if err != nil {
 		return
 	}
@@ -53,7 +54,15 @@ func (a Aggregate[S]) saveSnapshot(ctx context.Context, id string, s snapshot[S]
 	if again, err := decode[S](text); err != nil || !reflect.DeepEqual(again, s) {
 		return
 	}
-	a.Store.Broker.Client().HSet(ctx, a.Store.snapshots(id), a.Snapshots, text)
+	client, key := a.Store.Broker.Client(), a.Store.snapshots(id)
+	p := client.Pipeline()
+	p.HSet(ctx, key, a.Snapshots, text)
+	left := p.PTTL(ctx, a.Store.stream(id)) // a later Expire covers the snapshot itself
+	_, _ = p.Exec(ctx)
+	const noExpiry = -1
+	if left.Err() == nil && left.Val() != noExpiry {
+		client.PExpire(context.WithoutCancel(ctx), key, max(left.Val(), 0))
+	}
 }
 
 const checksumLen = 8
@@ -64,5 +73,5 @@ func decode[S any](text string) (s snapshot[S], err error) {
 	if len(text) < checksumLen || checksum([]byte(text[checksumLen:])) != text[:checksumLen] {
 		return s, errors.New("snapshot checksum mismatch")
 	}
-	return s, json.Unmarshal([]byte(text[checksumLen:]), &s)
+	return s, messaging.DecodeJSON([]byte(text[checksumLen:]), &s)
 }
