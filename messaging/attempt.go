@@ -2,7 +2,6 @@ package messaging
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -30,12 +29,18 @@ type attempt struct {
 	resultErr error // why the result could not be encoded
 }
 
-type attemptKey struct{}
+type (
+	attemptKey struct{}
+	sessionKey struct{} // unlike the attempt, the session is the same for all messages of a Batch
+)
 
 // Value implements context.Context.
 func (a *attempt) Value(key any) any {
-	if key == (attemptKey{}) {
+	switch key.(type) {
+	case attemptKey:
 		return a
+	case sessionKey:
+		return a.session
 	}
 	return a.Context.Value(key)
 }
@@ -54,8 +59,8 @@ func JobID(ctx context.Context) string {
 
 // ConsumerGroup returns the group whose handler has this context, or "" outside a handler.
 func ConsumerGroup(ctx context.Context) string {
-	if a, is := ctx.Value(attemptKey{}).(*attempt); is {
-		return a.session.Group
+	if s, is := ctx.Value(sessionKey{}).(*session); is {
+		return s.Group
 	}
 	return ""
 }
@@ -67,7 +72,7 @@ func SetResult(ctx context.Context, result []byte) { setResult(ctx, append([]byt
 
 // SetResultJSON is like SetResult, with v encoded as JSON. A value that cannot be encoded is dropped too.
 func SetResultJSON(ctx context.Context, v any) {
-	result, err := json.Marshal(v)
+	result, err := EncodeJSON(v)
 	setResult(ctx, result, err)
 }
 
@@ -161,7 +166,7 @@ func (a *attempt) end(r result) {
 	}
 }
 
-// stuckHandlers are those that still run, although their attempts have timed out.
+// stuckHandlers are those that still run, although their attempts have timed out or were cancelled.
 type stuckHandlers struct {
 	count int
 	since time.Time // when the latest became stuck
@@ -176,7 +181,7 @@ func (s *session) collect(r result) {
 		return
 	case r.stuck:
 		s.stuck = stuckHandlers{s.stuck.count + 1, time.Now()}
-		s.Logger.Warn("handler ignores its timeout, and keeps its slot", "topic", f.Topic, "id", f.ID)
+		s.Logger.Warn("handler ignores its timeout, and keeps its slot", f.logArgs()...)
 	case r.err == nil:
 		f.Result, f.ResultErr = r.value, r.valueErr
 	}

@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 	"weak"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -25,11 +28,18 @@ type textError struct{ text string }
 func (e *textError) Error() string { return e.text }
 
 func TestDeadLetterExplainsTheFailure(t *testing.T) {
+	const nilDereference = "runtime error: invalid memory address or nil pointer dereference"
 	root := errors.New("root cause")
 	for want, handler := range map[string]func(context.Context) error{
 		"boom\ncaused by: root cause": func(context.Context) error { return hidingError{root} },
 		"x\ncaused by: root cause":    func(context.Context) error { return fmt.Errorf("%s: %w", strings.Repeat("x", 9000), root) },
 		"<nil>":                       func(context.Context) error { return (*textError)(nil) },
+		"*fs.PathError is or wraps an invalid value, such as a nil pointer: " + nilDereference: func(context.Context) error {
+			return (*os.PathError)(nil)
+		},
+		"*fmt.wrapError is or wraps an invalid value, such as a nil pointer: " + nilDereference: func(context.Context) error {
+			return fmt.Errorf("open: %w", (*os.PathError)(nil))
+		},
 		"runtime.Goexit": func(context.Context) error {
 			runtime.Goexit()
 			return nil
@@ -161,4 +171,48 @@ func TestProgressIsCoalescedAndStaysInItsAttempt(t *testing.T) {
 			t.Errorf("reports: %q", got)
 		}
 	})
+}
+
+// cancellingSource reports each renewed message whose ID begins with C as cancelled.
+type cancellingSource struct{ messaging.Source }
+
+func (s cancellingSource) Renew(ctx context.Context, ds ...*messaging.Delivery) ([]*messaging.Delivery, error) {
+	lost, err := s.Source.Renew(ctx, ds...)
+	for _, d := range ds {
+		if strings.HasPrefix(d.ID, "C") {
+			d.Cancelled = true
+			lost, err = append(lost, d), errors.Join(err, s.Ack(ctx, d))
+		}
+	}
+	return lost, err
+}
+
+type cancellingBroker struct{ messaging.Broker }
+
+func (b cancellingBroker) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
+	source, err := b.Broker.Subscribe(ctx, s)
+	return cancellingSource{source}, err
+}
+
+func TestCancelledHandlersThatHangAttractNoMessages(t *testing.T) {
+	for _, row := range []struct {
+		second   string
+		prefetch int
+	}{{"C2", 2}, {"C2", 8}, {"slow", 2}} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t, sleeps("C1", "1h"), sleeps(row.second, "1h"), sleeps("a", "0s"), sleeps("b", "0s"), sleeps("c", "0s"))
+			b.Broker, b.Concurrency, b.Prefetch = cancellingBroker{b.broker}, 2, row.prefetch
+			b.run(sleep)
+			time.Sleep(5 * time.Minute)
+			if free := receiveAll(t, b); free != 3 {
+				t.Errorf("%+v: another member has received %d messages", row, free)
+			}
+			must.OK(t, b.broker.Publish(t.Context(), messaging.Message{Topic: "orders", ID: "later", Value: []byte("0s")}))
+			time.Sleep(3 * time.Hour)
+			b.end()
+			if !slices.Contains(b.seen, "later 1") {
+				t.Errorf("%+v: the consumer has not resumed: %v", row, b.seen)
+			}
+		})
+	}
 }

@@ -69,6 +69,7 @@ func (b *batcher) call(c *batchCall) {
 		}
 		msgs := c.msgs
 		b.mu.Unlock()
+		c.err = errGoexit // unless f returns
 		c.err = b.f(c.ctx, msgs)
 	})
 }

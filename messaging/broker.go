@@ -35,8 +35,13 @@ type Subscription struct {
 
 	// AttemptsOf, if not nil, returns the limit that the consumer applies to a message in place of Attempts.
 	AttemptsOf func(m Message) int
-	// Defaults is applied only by a GroupSource. If it is not nil, a Lease of 0 keeps the group's.
+
+	// The remaining fields apply only to a GroupSource.
 	Defaults *GroupDefaults
+	// KeepLease keeps the group's lease, if it has one. So does a Lease of 0.
+	KeepLease bool
+	// Joined, if not nil, is called by Subscribe with the source, so that a wrapper cannot hide its settings.
+	Joined func(GroupSource)
 }
 
 // Delivery is a message that a group member holds until it acknowledges, dead-letters (Bury) or releases it.
@@ -47,6 +52,9 @@ type Delivery struct {
 	Receipt any
 	// Skipped is set by a RuleSource for a message that does not match Rules.Filter. It is acknowledged without being processed.
 	Skipped bool
+	// Batch is not empty if the system delivers several messages with this value at once. They must run
+	// in order, and after one is postponed or dead-lettered, the system redelivers the later ones.
+	Batch string
 
 	// The remaining fields apply only to a JobSource.
 	JobID     string // the ID for the methods of Queue

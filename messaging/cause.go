@@ -1,6 +1,7 @@
 package messaging
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -15,6 +16,19 @@ type describedError struct {
 
 func (e *describedError) Error() string { return e.text }
 func (e *describedError) Unwrap() error { return e.err }
+
+// examine returns the class and the description of a handler's error. The error's methods can panic,
+// as those of a nil *os.PathError do. It is then replaced, so that nothing calls them again.
+func (s *session) examine(err error) (class Class, described error) {
+	defer func() {
+		if v := recover(); v != nil {
+			described = fmt.Errorf("the handler's error of type %T is or wraps an invalid value, such as a nil pointer: %v", err, v)
+		}
+	}()
+	class = s.Classify(err)
+	_, _ = errors.Is(err, ErrDeliveries), errors.As(err, new(*delayedError)) // call the methods Is and As
+	return class, describe(err)
+}
 
 // describe gives err a text of at most maxCause bytes, which includes its root causes even if
 // err omits them, or is too long.

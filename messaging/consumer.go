@@ -21,8 +21,8 @@ type Consumer struct {
 	Concurrency int                   // maximum concurrent handlers; default 16
 	Prefetch    int                   // maximum messages held, running or waiting; default 4 x Concurrency; set it to Concurrency if handlers take minutes
 	Retry       Retry                 // retry policy for messages whose handler fails
-	DeadLetter  string                // dead-letter topic; default <topic>.dead, or {<topic>}.dead in Millrace and Redis
-	Lease       time.Duration         // time without a renewal after which messages are redelivered; default 30 s
+	DeadLetter  string                // dead-letter topic; default the group's, or <topic>.dead, or {<topic>}.dead in Millrace and Redis
+	Lease       time.Duration         // time without a renewal after which messages are redelivered; default the group's, or 30 s
 	Drain       time.Duration         // how long shutdown waits for running handlers; default 25 s, within Kubernetes' grace period of 30 s
 	FromNow     bool                  // a new group skips existing messages
 	Rules       Rules                 // filters, fairness, priorities, rate limits and one active member
@@ -49,9 +49,11 @@ type Consumer struct {
 	// OnRetry, if set, is called for each failed attempt after which the message will be retried. The
 	// consumer waits for it.
 	OnRetry func(m Message, err error)
-	// Defaults, if not nil, keeps the consumer from replacing the settings of its group. It then changes
-	// only those that its fields name, and the order by key. It raises the group's limit of attempts to
-	// Retry.Attempts, but never lowers it. Even brief retries then wait in the server, under its rules.
+	// RetryLevel is the level at which Logger records those attempts; default slog.LevelDebug.
+	RetryLevel slog.Leveler
+	// Defaults, if not nil, leaves the group to its operator. The consumer then raises the group's limit
+	// of attempts to Retry.Attempts, but never lowers it. It keeps the group's filter, and fails if the
+	// group has another order than its own. Even brief retries wait in the server, under its rules.
 	Defaults *GroupDefaults
 }
 
@@ -69,20 +71,28 @@ func (c *Consumer) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	operated := c.Defaults != nil
+	var group GroupSource
 	subscription := w.subscription()
-	if c.Defaults != nil {
+	subscription.KeepLease = c.Lease == 0
+	subscription.Joined = func(g GroupSource) { group = g }
+	if operated {
 		subscription.Lease = c.Lease
 	}
 	source, err := w.subscribe(ctx, subscription)
 	if source == nil {
 		return err
 	}
+	if g, is := source.(GroupSource); is {
+		group = g
+	}
 	s := newSession(w, source)
+	s.group, s.operated = group, operated
 	s.filter, err = w.Rules.localFilter(source)
 	if s.jobs == nil && (w.History != 0 || w.HistoryBytes != 0) {
 		err = fmt.Errorf("%w: History needs Millrace and a Group", errors.ErrUnsupported)
 	}
-	if _, follows := source.(GroupSource); w.Defaults != nil && !follows {
+	if operated && group == nil {
 		err = fmt.Errorf("%w: Defaults need Millrace and a Group", errors.ErrUnsupported)
 	}
 	if err != nil {
@@ -109,6 +119,9 @@ func (c *Consumer) withDefaults() (*Consumer, error) {
 	w.Lease, w.Drain = cmp.Or(w.Lease, defaultLease), cmp.Or(w.Drain, defaultDrain)
 	if w.Classify == nil {
 		w.Classify = Classify
+	}
+	if w.RetryLevel == nil {
+		w.RetryLevel = slog.LevelDebug
 	}
 	if w.Logger == nil {
 		w.Logger = slog.New(slog.DiscardHandler)

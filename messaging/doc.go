@@ -14,5 +14,5 @@
 //  4. Other programs may give several messages the same ID. Their Origin differs, and this package passes it on as DedupKey when it
 //     republishes them.
 //
-// It imports the standard library only.
+// It imports no other module.
 package messaging

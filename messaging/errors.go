@@ -21,6 +21,9 @@ const (
 var (
 	// ErrUnconfirmed means that Publish returned before the broker had confirmed all messages. Some may have been stored.
 	ErrUnconfirmed = errors.New("not all messages were confirmed")
+	// ErrUnordered is wrapped by the permanent error for a message with a Key, if its topic is sharded
+	// without a KEY. The topic is at fault, and not the message.
+	ErrUnordered = errors.New("the topic cannot keep the order of a Key")
 	// ErrLeaseLost is the cause with which a handler's context is cancelled when its message was redelivered to another member.
 	ErrLeaseLost = errors.New("lease lost: the message was redelivered to another consumer")
 	// ErrDrain is the cause with which a handler's context is cancelled when it has not returned within Consumer.Drain after a

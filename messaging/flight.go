@@ -1,9 +1,12 @@
 package messaging
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/clip"
 )
 
 // flight is an in-flight message: one that this consumer has received and not yet acknowledged or released.
@@ -25,8 +28,30 @@ type flight struct {
 	postponedTo time.Time // when a retry in the system is due; zero unless the message is being postponed
 }
 
+// logArgs returns the attributes that identify a message in the log, followed by more. Its id is the
+// one by which Queue and the command line find it.
+func (d *Delivery) logArgs(more ...any) []any {
+	const maxType = 128
+	args := []any{"topic", d.Topic, "id", cmp.Or(d.JobID, d.ID)}
+	if d.JobID != "" && d.ID != d.Topic+"/"+d.JobID { // the publisher has given it an ID
+		args = append(args, "message_id", d.ID)
+	}
+	if name := d.Headers["type"]; name != "" {
+		args = append(args, "type", clip.Text(name, maxType))
+	}
+	return append(args, more...)
+}
+
 // laneID identifies a lane, the queue of messages with the same topic and key.
-type laneID struct{ topic, key string }
+type laneID struct {
+	topic, key string
+	batch      bool // key is a Delivery.Batch
+}
+
+// laneOf returns the lane of a message. Its key is empty if the message is unordered.
+func laneOf(d *Delivery) laneID {
+	return laneID{d.Topic, cmp.Or(d.Batch, d.Key), d.Batch != ""}
+}
 
 // lane is the ordered queue of messages with the same topic and key. Only the first message is processed at any time.
 type lane struct {
@@ -53,11 +78,11 @@ func (s *session) enqueue(ds []*Delivery, now time.Time) {
 		f.policy = s.policyOf(&d.Message)
 		s.held[d.Receipt] = f
 		s.renewals.add(f, now)
-		if d.Key == "" {
+		id := laneOf(d)
+		if id.key == "" {
 			s.ready = append(s.ready, f)
 			continue
 		}
-		id := laneID{d.Topic, d.Key}
 		l := s.lanes[id]
 		if l == nil {
 			l = &lane{id: id}
@@ -87,17 +112,19 @@ func (s *session) start(f *flight) {
 func (s *session) finish(f *flight, err error) {
 	s.running--
 	f.running = false
+	if f.lost {
+		s.abandoned.count--
+	}
 	if err == nil {
 		s.settle(f)
 		s.outcomes.acks = append(s.outcomes.acks, f)
 		s.leaveLane(f)
 		return
 	}
-	class := s.Classify(err)
+	class, err := s.examine(err)
 	if class == Failed && s.base.Err() != nil { // the shutdown has interrupted the handler
 		class = Blameless
 	}
-	err = describe(err)
 	limit := f.policy.Retry.Attempts
 	wasLast := limit > 0 && f.Attempt >= limit
 	switch {
@@ -132,7 +159,7 @@ func (s *session) unsettle(f *flight) {
 // bury queues a message to become a dead letter. The next message with the same key runs only after that has succeeded. The class of
 // cause indicates to the broker whether another attempt might have helped.
 func (s *session) bury(f *flight, cause error) {
-	s.Logger.Warn("moving message to the dead-letter queue", "topic", f.Topic, "id", f.ID, "attempt", f.Attempt, "err", cause)
+	s.Logger.Warn("moving message to the dead-letter queue", f.logArgs("attempt", f.Attempt, "err", cause)...)
 	f.finished, f.cause = true, cause
 	s.abandonBatch(f)
 	s.outcomes.burials = append(s.outcomes.burials, f)

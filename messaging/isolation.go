@@ -111,12 +111,12 @@ func (s *session) admit(ds []*Delivery, now time.Time) {
 func (s *session) releaseSuspects(ds []*Delivery) (rest []*Delivery) {
 	blocked := map[laneID]bool{}
 	for _, d := range ds {
-		id := laneID{d.Topic, d.Key}
+		id := laneOf(d)
 		if s.held[d.Receipt] != nil || !s.isolation.suspects(d) && !blocked[id] {
 			rest = append(rest, d)
 			continue
 		}
-		blocked[id] = d.Key != ""
+		blocked[id] = id.key != ""
 		s.outcomes.releases = append(s.outcomes.releases, &flight{Delivery: d})
 	}
 	return rest
@@ -181,7 +181,7 @@ func (s *session) advanceSuspect(now time.Time) (limit int) {
 	overdue := now.Sub(i.since) >= isolationWait
 	draining := gate.handling.Load() > 0 && !overdue
 	flushed := !s.opRunning && len(s.outcomes.releases) == 0
-	rated := s.Rules.Rate != Rate{} || s.Rules.KeyRate != Rate{} // a released suspect would not come back in time
+	rated := s.settings().Rated // a released suspect would not come back in time
 	switch {
 	case i.started:
 	case draining && !rated:

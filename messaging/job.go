@@ -13,7 +13,8 @@ type JobBroker interface {
 	AddJob(ctx context.Context, m Message) (id string, err error)
 	Job(ctx context.Context, topic, group, id string) (Job, error)
 	// AwaitJob is like Job, but may wait for the job to finish. A missing group is a transient error
-	// that wraps ErrNoQueue; the job is then set if it is scheduled or waiting.
+	// that wraps ErrNoQueue; the job is then set if it is scheduled or waiting. For an unknown job, the
+	// error may be ErrNoHistory.
 	AwaitJob(ctx context.Context, topic, group, id string) (Job, error)
 	AbortJob(ctx context.Context, topic, group, id string) (aborted bool, err error)
 	CountJobs(ctx context.Context, topic, group string) (Counts, error)
@@ -21,6 +22,14 @@ type JobBroker interface {
 
 // ErrNoQueue means that no consumer has set up the group as a work queue, or that it was deleted.
 var ErrNoQueue = errors.New("no consumer has set up the group")
+
+// ErrResultDropped is returned by Queue.Result for a job that has succeeded, but whose result was too
+// large to store or could not be encoded.
+var ErrResultDropped = errors.New("the job is done, but its result could not be stored")
+
+// ErrNoHistory is wrapped by the error for an unknown job if its group has no History. The job may
+// have succeeded.
+var ErrNoHistory = errors.New("the group keeps no finished jobs: set its History")
 
 // JobState is the state of a job in the server. A message that a Consumer has prefetched, or will
 // retry in its own process, is JobRunning.

@@ -209,11 +209,12 @@ func (s *session) lose(f *flight, cancelled bool) {
 	cause := ErrCancelled
 	if !cancelled {
 		cause = ErrLeaseLost
-		s.Logger.Warn("lease expired; message was redelivered to another consumer", "topic", f.Topic, "id", f.ID)
+		s.Logger.Warn("lease expired; message was redelivered to another consumer", f.logArgs()...)
 	}
 	f.cancelled = cancelled
 	s.drop(f)
 	if f.running {
+		s.abandoned = stuckHandlers{s.abandoned.count + 1, time.Now()}
 		f.cancel(cause) // the handler's result is then used only if it is a success
 		return
 	}

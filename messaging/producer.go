@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -115,7 +114,8 @@ var errWindow = errors.New("the outage was too long for the deduplication window
 
 // Try calls f until it succeeds or returns an error that Classify reports as Hopeless. If ctx is done first, the error wraps both the
 // cause of ctx and the last error of f. timeout is used if ctx has no deadline; 0 means 30 s.
-// After an UncertainError, it gives up before a retry could add a duplicate.
+// After an UncertainError, it gives up before a retry could add a duplicate, and a
+// later permanent error also wraps ErrUnconfirmed.
 func Try(ctx context.Context, timeout time.Duration, f func(ctx context.Context) error) error {
 	if _, has := ctx.Deadline(); !has {
 		var cancel context.CancelFunc
@@ -126,7 +126,11 @@ func Try(ctx context.Context, timeout time.Duration, f func(ctx context.Context)
 	for pause := firstPause; ; pause = min(2*pause, maxPause) {
 		sent := time.Now()
 		err := f(ctx)
-		if err == nil || Classify(err) == Hopeless {
+		rejected := Classify(err) == Hopeless
+		if rejected && limited {
+			return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
+		}
+		if err == nil || rejected {
 			return err
 		}
 		if uncertain, is := errors.AsType[*UncertainError](err); is && !limited {
@@ -148,7 +152,7 @@ func Try(ctx context.Context, timeout time.Duration, f func(ctx context.Context)
 
 // PublishJSON publishes v encoded as JSON.
 func (p *Producer) PublishJSON(ctx context.Context, topic, key string, v any) error {
-	data, err := json.Marshal(v)
+	data, err := EncodeJSON(v)
 	if err != nil {
 		return Permanent(err)
 	}
@@ -159,7 +163,7 @@ func (p *Producer) PublishJSON(ctx context.Context, topic, key string, v any) er
 func (p *Producer) PublishEvent(ctx context.Context, topic string, e Event, data any) error {
 	if data != nil {
 		var err error
-		if e.Data, err = json.Marshal(data); err != nil {
+		if e.Data, err = EncodeJSON(data); err != nil {
 			return Permanent(err)
 		}
 	}

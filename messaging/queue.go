@@ -50,9 +50,13 @@ func (q *Queue) Job(ctx context.Context, id string) (job Job, err error) {
 	return job, err
 }
 
-// Result is like Wait, and returns what the handler has passed to SetResult, or nil.
+// Result is like Wait, and returns what the handler has passed to SetResult, or nil. If that
+// could not be stored, the error is ErrResultDropped.
 func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 	job, err := q.Wait(ctx, id)
+	if job.ResultDropped {
+		return nil, ErrResultDropped
+	}
 	return job.Result, err
 }
 
@@ -71,6 +75,8 @@ func (q *Queue) Wait(ctx context.Context, id string) (Job, error) {
 		switch {
 		case Classify(err) == Hopeless:
 			return Job{}, err
+		case errors.Is(err, ErrNoHistory):
+			return Job{}, fmt.Errorf("%w; %w", &JobError{Job: job}, err)
 		case errors.Is(err, ErrNoQueue):
 			known := job.State == JobScheduled || job.State == JobWaiting
 			if hadQueue || wasKnown && !known {

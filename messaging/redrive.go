@@ -7,6 +7,8 @@ import (
 	"maps"
 	"strings"
 	"time"
+
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 )
 
 // Redriver is a Broker whose system can redrive dead letters natively.
@@ -60,7 +62,7 @@ func RedriveFrom(ctx context.Context, b Broker, dead, topic, group string) (move
 			}
 			if d.Headers[headerDeadGroup] == group {
 				m := redriven(d.Message, topic, group)
-				if err := publish(ctx, m); err != nil {
+				if err := publish(marks.WithRelay(ctx, marks.Relay{}), m); err != nil {
 					return moved, errors.Join(fmt.Errorf("redrive %s: %w", d.ID, err), stopAt(i))
 				}
 				redrivenIDs[m.ID] = true

@@ -42,7 +42,7 @@ func (s *session) retry(f *flight, class Class, err error) {
 	}
 	f.failures++
 	f.cause = err
-	s.Logger.Debug("handler failed", "topic", f.Topic, "id", f.ID, "attempt", f.Attempt, "err", err)
+	s.Logger.Log(s.base, s.RetryLevel.Level(), "attempt failed; retrying", f.logArgs("attempt", failed, "err", err)...)
 
 	policy := f.policy.Retry
 	delay, requested := requestedDelay(err)
@@ -55,8 +55,8 @@ func (s *session) retry(f *flight, class Class, err error) {
 	}
 	// An outage would fail the other messages too, so it must keep the consumer from fetching them.
 	isOutage := class == Blameless && !requested
-	// With Defaults, an operator may have paused the group or limited its rate.
-	isBrief := nominal < minDelay && !requested && s.Defaults == nil
+	// An operator may have paused the group or limited its rate.
+	isBrief := nominal < minDelay && !requested && !s.operated
 	if isOutage || isBrief || nominal > maxDelay || !s.canPostpone(f) {
 		s.retryHere(f)
 		return
@@ -68,7 +68,7 @@ func (s *session) retry(f *flight, class Class, err error) {
 
 func (s *session) canPostpone(f *flight) bool {
 	// Outside a batch, a second message of the key shows that the group does not keep their order.
-	wouldReorder := f.lane != nil && len(f.lane.flights) > 1 && !s.batched()
+	wouldReorder := f.lane != nil && len(f.lane.flights) > 1 && !f.lane.id.batch
 	return s.postponer != nil && f.Postponable && !f.policy.Retry.InProcess && !wouldReorder
 }
 

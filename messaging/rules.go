@@ -9,7 +9,7 @@ import (
 )
 
 // Rules select which messages a group receives, when, and which member. All members of a group must use the same Rules. A field is the
-// name of a header, or KeyField.
+// name of a header, or KeyField. A zero rule keeps the group's setting.
 //
 // Millrace applies the rules in the server. With other systems the Consumer applies Filter itself, and Run returns an error that wraps
 // errors.ErrUnsupported if any other rule is set.
@@ -17,6 +17,12 @@ type Rules struct {
 	// Filter maps fields to patterns, in the syntax of Router.Handle; a backslash makes the next byte literal. A message is skipped
 	// unless each field matches one of its patterns.
 	Filter map[string][]string
+	// KeepFilter accepts the group's filter if Filter is empty. Otherwise Run fails if the group has one,
+	// because the consumer would miss messages.
+	KeepFilter bool
+	// OrderBy delivers the messages with the same value in a field one at a time. It replaces the group's
+	// order, as do FairBy and PriorityBy. A group without an order is ordered by KeyField.
+	OrderBy string
 	// FairBy serves the values of a field in turn, and PriorityBy serves the highest number (0 to 255) first. With either, messages with
 	// the same Key may be processed concurrently by different members.
 	FairBy, PriorityBy string
@@ -30,6 +36,9 @@ type Rules struct {
 	// RatePerShard confirms that Rate applies to each shard of a sharded topic. Without it, Run rejects a Rate for such a topic.
 	// PriorityBy and Exclusive also apply to each shard.
 	RatePerShard bool
+	// Unset turns off settings of the group, by their names in XQ.SET, such as "FILTER" or "RATE". Other
+	// systems have no such settings, and ignore it.
+	Unset []string
 }
 
 // KeyField stands for Message.Key in Rules.
@@ -43,8 +52,11 @@ type Rate struct {
 
 // NeedServer reports whether a rule other than Filter is set.
 func (r *Rules) NeedServer() bool {
-	return r.FairBy+r.PriorityBy != "" || r.KeyLimit|r.Batch != 0 || r.Rate != Rate{} || r.KeyRate != Rate{} || r.Expire != 0 || r.Exclusive
+	sorts := r.OrderBy+r.FairBy+r.PriorityBy != ""
+	return sorts || r.KeyLimit|r.Batch != 0 || r.rated() || r.Expire != 0 || r.Exclusive
 }
+
+func (r *Rules) rated() bool { return r.Rate != Rate{} || r.KeyRate != Rate{} }
 
 // RuleSource is a Source that applies Subscription.Rules. Its Broker's Subscribe fails if it cannot apply them all.
 type RuleSource interface {
@@ -78,7 +90,7 @@ func (s *session) skips(d *Delivery) bool {
 
 // abandonBatch forgets the messages after one that is postponed or becomes a dead letter, because the broker then redelivers them.
 func (s *session) abandonBatch(f *flight) {
-	if !s.batched() || f.lane == nil || len(f.lane.flights) <= 1 {
+	if f.lane == nil || !f.lane.id.batch || len(f.lane.flights) <= 1 {
 		return
 	}
 	for _, later := range f.lane.flights[1:] {

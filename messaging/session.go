@@ -17,16 +17,19 @@ type session struct {
 	source    Source
 	jobs      JobSource      // the source, or nil if it is no JobSource
 	postponer RetrySource    // likewise
+	group     GroupSource    // nil if the group has no settings of its own
+	operated  bool           // the consumer has Defaults
 	filter    *filter.Filter // nil if the source applies it
 	lost      outage
 
-	held     map[any]*flight // by receipt
-	lanes    map[laneID]*lane
-	ready    []*flight // FIFO of runnable messages: those without a key, and the first of each key
-	retries  schedule  // messages that wait for a retry
-	renewals renewals
-	running  int
-	stuck    stuckHandlers // not counted in running
+	held      map[any]*flight // by receipt
+	lanes     map[laneID]*lane
+	ready     []*flight // FIFO of runnable messages: those without a key, and the first of each key
+	retries   schedule  // messages that wait for a retry
+	renewals  renewals
+	running   int
+	stuck     stuckHandlers // not counted in running
+	abandoned stuckHandlers // those of running whose messages are lost
 	// settled is how many of the held messages only await their acknowledgment or postponement.
 	settled   int
 	outcomes  outcomeQueue
@@ -172,9 +175,11 @@ func (s *session) idle() bool {
 // dispatch starts whatever can start now: handlers, a receive, and the next acknowledgement or other broker call.
 func (s *session) dispatch(now time.Time) {
 	limit := s.isolate(now)
-	if s.stuck.count == s.Concurrency {
-		s.releaseWaiting(nil)
+	if s.blocked() {
 		limit = 0
+		if s.abandoned.count == 0 || now.Sub(s.abandoned.since) >= timeoutGrace {
+			s.releaseWaiting(nil)
+		}
 	}
 	s.ready = append(s.ready, s.retries.due(now)...)
 	for len(s.ready) > 0 && s.hasFreeSlot() {
@@ -199,16 +204,22 @@ func (s *session) dispatch(now time.Time) {
 
 func (s *session) hasFreeSlot() bool { return s.running+s.stuck.count < s.Concurrency }
 
+// wasted returns the number of handlers that keep running after their contexts were cancelled.
+func (s *session) wasted() int { return s.stuck.count + s.abandoned.count }
+
+// blocked reports whether such handlers occupy all slots.
+func (s *session) blocked() bool { return s.wasted() == s.Concurrency }
+
 // capacity returns how many more messages this member may hold. Settled messages do not count,
 // unless very many have accumulated because the broker is not responding.
 func (s *session) capacity() int {
-	return min(s.Prefetch-len(s.held)+s.settled, 2*s.Prefetch-len(s.held))
+	return min(s.Prefetch-len(s.held)+s.settled, 2*s.Prefetch-len(s.held)) - s.wasted()
 }
 
 // next returns the time until the next message retry, lease renewal or broker call is due.
 func (s *session) next(now time.Time) time.Duration {
 	wait := time.Hour
-	if s.isolation.polling || s.stuck.count == s.Concurrency {
+	if s.isolation.polling || s.blocked() {
 		wait = pollInterval
 	}
 	if !s.opRunning && s.reports.waiting() {

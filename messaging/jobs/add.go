@@ -3,13 +3,15 @@ package jobs
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
@@ -46,7 +48,7 @@ type Options struct {
 	Key string
 	// Priority is from 0 to 255, and the highest runs first. It needs Queue.Prioritized.
 	Priority int
-	// Unique adds no job while one of the same type and value waits for its first attempt. Add then
+	// Unique adds no job while one of the same type and value waits for its first delivery. Add then
 	// returns the ID of that job, which keeps its data.
 	Unique string
 }
@@ -70,14 +72,45 @@ func (q *Queue) add(ctx context.Context, name string, data any, options []Option
 	if len(options) == 1 {
 		o = options[0]
 	}
-	e, err := q.entry(name, data, &o)
-	if err != nil {
+	encoded, err := messaging.EncodeJSON(data)
+	if err := errors.Join(checkName(name), o.check(q.Prioritized), err); err != nil {
 		return "", messaging.Permanent(err)
 	}
+	if q.name == "" {
+		return "", messaging.Permanent(errNoName)
+	}
+	if q.middleware == nil {
+		return q.send(ctx, q.entry(name, encoded, &o), &o)
+	}
+	send := func(ctx context.Context, m messaging.Message) (err error) {
+		e := q.entry(name, encoded, &o)
+		if !o.recurs() {
+			e.Fields = appendHeaders(e.Fields, m.Headers)
+		}
+		id, err = q.send(ctx, e, &o)
+		return err
+	}
+	m := messaging.Message{Topic: q.name, Key: o.Key, Value: encoded, Headers: map[string]string{fieldType: name}}
+	err = messaging.Chain(send, *q.middleware...)(marks.WithJobType(ctx, name), m)
+	return id, err
+}
+
+// appendHeaders appends the headers whose names the format of jobs does not use.
+func appendHeaders(fields []string, headers map[string]string) []string {
+	for _, name := range slices.Sorted(maps.Keys(headers)) {
+		if !slices.Contains([]string{fieldType, fieldData, fieldKey, fieldUnique, fieldPriority}, name) {
+			fields = append(fields, name, headers[name])
+		}
+	}
+	return fields
+}
+
+// send adds an entry, and retries.
+func (q *Queue) send(ctx context.Context, e millrace.Entry, o *Options) (id string, err error) {
 	due := time.Now().Add(o.Delay)
 	mayBeStored := false
 	err = messaging.Try(ctx, 0, func(ctx context.Context) (err error) {
-		if err := q.prepare(ctx, &o); err != nil {
+		if err := q.prepare(ctx, o); err != nil {
 			return err
 		}
 		if o.Delay > 0 {
@@ -91,21 +124,14 @@ func (q *Queue) add(ctx context.Context, name string, data any, options []Option
 		return err
 	})
 	mayBeStored = mayBeStored || (o.recurs() && messaging.Classify(err) != messaging.Hopeless)
-	if err != nil && mayBeStored {
+	if err != nil && mayBeStored && !errors.Is(err, messaging.ErrUnconfirmed) {
 		return "", fmt.Errorf("%w: %w", messaging.ErrUnconfirmed, err)
 	}
 	return id, err
 }
 
 // entry returns the entry for a job, without its delay.
-func (q *Queue) entry(name string, data any, o *Options) (millrace.Entry, error) {
-	if q.name == "" {
-		return millrace.Entry{}, errNoName
-	}
-	encoded, err := json.Marshal(data)
-	if err := errors.Join(checkName(name), o.check(q.Prioritized), err); err != nil {
-		return millrace.Entry{}, err
-	}
+func (q *Queue) entry(name string, encoded []byte, o *Options) millrace.Entry {
 	e := millrace.Entry{
 		Topic: q.name, Fields: []string{fieldType, name, fieldData, string(encoded)},
 		ID: o.ID, Producer: sharedProducer, Every: o.Every, Cron: o.Cron, Zone: o.TimeZone, Once: true,
@@ -122,7 +148,7 @@ func (q *Queue) entry(name string, data any, o *Options) (millrace.Entry, error)
 	if o.Priority != 0 {
 		e.Fields = append(e.Fields, fieldPriority, strconv.Itoa(o.Priority))
 	}
-	return e, nil
+	return e
 }
 
 func (o *Options) recurs() bool { return o.Cron != "" || o.Every != 0 }

@@ -19,8 +19,8 @@
 //
 //  1. An option that the server would not honor is rejected, and the job is not added.
 //  2. A job of a type that a worker does not know uses none of its attempts there.
-//  3. A worker changes only the settings that it names, unless its group is new. It never lowers the
-//     group's limit of attempts.
+//  3. A worker changes only the settings that it names, and fills the unset ones of a group that has
+//     delivered nothing. It never lowers the group's limit of attempts.
 //
-// It imports messaging, messaging/millrace, errcode, queueopts and xqreply.
+// It imports messaging, messaging/millrace, marks, errcode, queueopts and xqreply.
 package jobs

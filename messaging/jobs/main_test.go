@@ -138,3 +138,10 @@ func (s *fixture) settings() (stream, group string) {
 	g, _ := info.Group(jobs.Group)
 	return strings.Join(info.Settings, " "), strings.Join(g.Settings, " ")
 }
+
+// useGroup makes the workers' group one that has delivered a job.
+func (s *fixture) useGroup() {
+	id := s.do("XADD jobs * f v")
+	s.do("XREADGROUP GROUP workers earlier STREAMS jobs >")
+	s.do("XACK jobs workers " + id)
+}

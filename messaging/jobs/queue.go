@@ -25,6 +25,7 @@ type Queue struct {
 	name       string
 	status     messaging.Queue
 	ownsBroker bool
+	middleware *[]messaging.Middleware // a pointer, because Queue must stay comparable
 
 	view       atomic.Pointer[view]
 	refreshing atomic.Bool // a caller is reading a new view
@@ -45,6 +46,11 @@ func Open(url, name string) (*Queue, error) {
 func NewQueue(b *millrace.Broker, name string) *Queue {
 	return &Queue{broker: b, name: name, status: messaging.Queue{Broker: b, Topic: name, Group: Group}}
 }
+
+// SetMiddleware wraps each Add, with its retries. Call it before first use. Middleware receives the job
+// as a message with the header "type". Headers that it adds, such as a trace context, become fields of
+// the job, unless that is recurring. Other changes are ignored.
+func (q *Queue) SetMiddleware(outermostFirst ...messaging.Middleware) { q.middleware = &outermostFirst }
 
 // Broker returns the queue's broker, for example to configure its retention.
 func (q *Queue) Broker() *millrace.Broker { return q.broker }

@@ -2,8 +2,6 @@ package jobs
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -27,7 +25,7 @@ type None = struct{}
 
 // ErrResultDropped is returned by Result for a job that has succeeded, but whose result was too large
 // to store or could not be encoded.
-var ErrResultDropped = errors.New("the job is done, but its result could not be stored")
+var ErrResultDropped = messaging.ErrResultDropped
 
 // Result blocks until a job is done or ctx is done. If the job is dead, parked, cancelled or unknown,
 // the error is a *messaging.JobError. A job without a result has the zero value.
@@ -39,7 +37,7 @@ func (t Type[In, Out]) Result(ctx context.Context, q *Queue, id string) (result 
 	case job.ResultDropped:
 		err = ErrResultDropped
 	case job.Result != nil:
-		err = json.Unmarshal(job.Result, &result)
+		err = messaging.DecodeJSON(job.Result, &result)
 	}
 	if err != nil {
 		return *new(Out), fmt.Errorf("result of %s job %s: %w", t.Name, id, err)

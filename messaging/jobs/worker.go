@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 )
 
 // The defaults of Type.Retry, and of a new group.
@@ -42,6 +43,10 @@ type Runner struct {
 	// Lease is the time after which the jobs of a killed worker are redelivered, and History is how long
 	// finished jobs and their results are kept. 0 keeps the group's setting; a new one gets 30 s and a day.
 	Lease, History time.Duration
+	// Rate limits the attempts of all workers together, including retries. Zero keeps the group's setting.
+	// On a sharded topic it applies to each shard, which RatePerShard must confirm.
+	Rate         messaging.Rate
+	RatePerShard bool
 
 	queue    *Queue
 	handlers []Handler
@@ -57,17 +62,15 @@ func (r *Runner) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	logger := cmp.Or(r.Logger, slog.Default())
 	concurrency := cmp.Or(r.Concurrency, defaultConcurrency)
 	c := messaging.Consumer{
 		Broker: r.queue.broker, Topics: []string{r.queue.name}, Group: Group,
 		Handler: types.handle, Policy: types.policy, Classify: messaging.ClassifyMarked,
 		Retry:       messaging.Retry{Attempts: types.mostAttempts(), Min: defaultMinBackoff, Max: defaultMaxBackoff},
-		Concurrency: concurrency, Prefetch: cmp.Or(r.Prefetch, concurrency), Drain: r.Drain, Logger: logger,
+		Concurrency: concurrency, Prefetch: cmp.Or(r.Prefetch, concurrency), Drain: r.Drain,
+		Logger: cmp.Or(r.Logger, slog.Default()), RetryLevel: slog.LevelWarn,
+		Rules: messaging.Rules{Rate: r.Rate, RatePerShard: r.RatePerShard},
 		Lease: r.Lease, History: r.History, Defaults: &messaging.GroupDefaults{History: defaultHistory, DeleteAcked: true},
-	}
-	c.OnRetry = func(m messaging.Message, err error) {
-		logger.Warn("job will be retried", "queue", m.Topic, "type", typeOf(&m), "id", m.ID, "attempt", m.Attempt, "err", err)
 	}
 	if r.queue.Prioritized {
 		c.Rules.PriorityBy = fieldPriority
@@ -129,7 +132,7 @@ func (hs handlers) handle(ctx context.Context, m messaging.Message) error {
 		return messaging.RetryAfter(messaging.Unavailable(fmt.Errorf("this worker has no handler for the job type %q", name)), delay)
 	}
 	info := Info{ID: messaging.JobID(ctx), Type: name, Key: m.Key, Attempt: m.Attempt}
-	return h.handle(context.WithValue(ctx, infoKey{}, info), m)
+	return h.handle(context.WithValue(marks.WithJobType(ctx, name), infoKey{}, info), m)
 }
 
 // typeOf returns the type of a job. An entry without the field data has no headers, and so no type.

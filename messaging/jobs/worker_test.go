@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/big"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -29,10 +30,12 @@ func TestWorkerChangesOnlyWhatItNames(t *testing.T) {
 		set       = "XQ.SET jobs GROUP workers ACKWAIT 9000 "
 		defaults  = "ACKWAIT 30000 DEADLETTER 7 {jobs}.dead ORDERBY key CONSUMERIDLE 3600000 HISTORY 86400000"
 		retention = "MAXLEN 0 ACKED"
+		add       = "XADD jobs * type few data null"
 	)
 	for name, row := range map[string]struct {
 		setup         []string
 		lease         time.Duration
+		used          bool
 		stream, group string
 	}{
 		"new":              {stream: retention, group: defaults},
@@ -43,14 +46,20 @@ func TestWorkerChangesOnlyWhatItNames(t *testing.T) {
 		"limit":            {setup: []string{"XQ.SET jobs MAXLEN 9"}, stream: "MAXLEN 9", group: defaults},
 		"backpressure":     {setup: []string{"XQ.SET jobs REFUSE 9"}, stream: "REFUSE 9", group: defaults},
 		"compaction":       {setup: []string{"XQ.SET jobs COMPACTBY key COMPACTAFTER 5"}, stream: "COMPACTBY key COMPACTAFTER 5", group: defaults},
-		"existing":         {setup: []string{group, set + "MAXINFLIGHT 3 RATE 50 1000"}, group: "ACKWAIT 9000 ORDERBY key MAXINFLIGHT 3 RATE 50 1000"},
-		"fewer attempts":   {setup: []string{group, set + "DEADLETTER 2 {jobs}.x"}, group: "ACKWAIT 9000 DEADLETTER 7 {jobs}.x ORDERBY key"},
-		"more attempts":    {setup: []string{group, set + "DEADLETTER 50 {jobs}.x"}, group: "ACKWAIT 9000 DEADLETTER 50 {jobs}.x ORDERBY key"},
-		"a lease is named": {setup: []string{group, set}, lease: time.Minute, group: "ACKWAIT 60000 ORDERBY key"},
+		"lease only":       {setup: []string{group, set}, group: strings.Replace(defaults, "30000", "9000", 1)},
+		"skipped entries":  {setup: []string{add, "XGROUP CREATE jobs workers $"}, group: defaults},
+		"waiting entries":  {setup: []string{add, group}, stream: retention, group: defaults},
+		"existing":         {setup: []string{group, set + "MAXINFLIGHT 3 RATE 50 1000"}, used: true, group: "ACKWAIT 9000 ORDERBY key MAXINFLIGHT 3 RATE 50 1000"},
+		"fewer attempts":   {setup: []string{group, set + "DEADLETTER 2 {jobs}.x"}, used: true, group: "ACKWAIT 9000 DEADLETTER 7 {jobs}.x ORDERBY key"},
+		"more attempts":    {setup: []string{group, set + "DEADLETTER 50 {jobs}.x"}, used: true, group: "ACKWAIT 9000 DEADLETTER 50 {jobs}.x ORDERBY key"},
+		"a lease is named": {setup: []string{group, set}, lease: time.Minute, used: true, group: "ACKWAIT 60000 ORDERBY key"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newFixture(t, row.setup...)
+			if row.used {
+				s.useGroup()
+			}
 			ran := make(chan bool)
 			w := jobs.Worker(s.Queue, withAttempts("few", 3).Handle(echoes), withAttempts("echo", 7).Handle(func(context.Context, string) (string, error) {
 				close(ran)
@@ -107,8 +116,9 @@ func TestAttemptsBelongToAType(t *testing.T) {
 			s.await(id, messaging.JobDead, kind.Retry.Attempts)
 			s.wantResult(id, "the job is dead: boom")
 			s.wantResult(next, "next")
+			s.awaitLog(`level=WARN msg="attempt failed; retrying" topic=jobs id=` + id + " type=" + kind.Name + " attempt=1")
+			s.awaitLog(`dead-letter queue" topic=jobs id=` + id + " type=" + kind.Name)
 		}
-		s.awaitLog(`msg="job will be retried" queue=jobs type=few`)
 		if moved := must.Get(messaging.Redrive(t.Context(), s.Broker(), "jobs", jobs.Group))(t); moved != 2 {
 			t.Errorf("redrove %d dead letters, want 2", moved)
 		}
@@ -118,6 +128,7 @@ func TestAttemptsBelongToAType(t *testing.T) {
 func TestFailedJobIsParkedWithoutADeadLetterQueue(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 9000")
+	s.useGroup()
 	s.work(withAttempts("echo", 1).Handle(fails))
 	s.wantResult(s.add(echo, ""), "the job is parked: boom")
 }
@@ -341,6 +352,7 @@ func TestProgressMiddlewareAndAbort(t *testing.T) {
 func TestWorkerFollowsTheOperatorsBatch(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 90000 ORDERBY key BATCH 5 HISTORY 900000")
+	s.useGroup()
 	ordered := jobs.Options{Key: "k"}
 	bad, later := s.add(echo, "bad", ordered), s.add(echo, "later", ordered)
 	s.work(withAttempts("echo", 2).Handle(func(_ context.Context, text string) (string, error) {
@@ -366,4 +378,34 @@ func TestUserOfTheManualRunsTypedJobs(t *testing.T) {
 	s.await(id, messaging.JobRetrying, 1)
 	s.do("XQ.RETRY jobs workers " + id)
 	s.wantResult(id, "the job is dead: boom")
+}
+
+func TestRateCountsRetriesInTheServer(t *testing.T) {
+	t.Parallel()
+	s := newFixture(t)
+	w := jobs.Worker(s.Queue, withAttempts("echo", 5).Handle(fails))
+	w.Rate = messaging.Rate{Count: 1, Per: time.Hour}
+	first, second := s.add(echo, ""), s.add(echo, "")
+	s.start(w)
+	s.await(first, messaging.JobRetrying, 1)
+	s.await(second, messaging.JobWaiting, 0)
+	if _, group := s.settings(); !strings.Contains(group, "RATE 1 3600000") {
+		t.Errorf("the group has %s", group)
+	}
+}
+
+func TestLargeNumbersAndHTMLSurvive(t *testing.T) {
+	t.Parallel()
+	s := newFixture(t)
+	type invoice struct {
+		Wei  big.Int
+		Page string
+	}
+	bill := jobs.Type[invoice, invoice]{Name: "bill"}
+	s.work(bill.Handle(func(_ context.Context, i invoice) (invoice, error) { return i, nil }))
+	want := invoice{*new(big.Int).Lsh(big.NewInt(1), 100), strings.Repeat("<>", 15_000)}
+	got := must.Get(bill.Result(t.Context(), s.Queue, must.Get(bill.Add(t.Context(), s.Queue, want))(t)))(t)
+	if got.Wei.Cmp(&want.Wei) != 0 || got.Page != want.Page {
+		t.Errorf("got %v, and a page of %d bytes", &got.Wei, len(got.Page))
+	}
 }

@@ -18,12 +18,13 @@ import (
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 )
 
 // Broker is a connection to Millrace or Redis. Set its fields before first use.
 type Broker struct {
 	// Remember is the deduplication window: how long the server remembers a message ID, so that publishing it again adds nothing. 0
-	// means the server's default of 100 s. The maximum is 30 days, or 1 day in Redis. The broker never
+	// means the server's default of 100 s, or a day for the topics of an outbox. The maximum is 30 days, or 1 day in Redis. The broker never
 	// shortens the window of an existing topic. Extending it makes the server forget the topic's IDs.
 	Remember time.Duration
 	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
@@ -38,6 +39,7 @@ type Broker struct {
 	Logger *slog.Logger
 
 	client  redis.UniversalClient
+	resends bool // the client repeats commands by itself
 	links   links
 	waits   *waitSlots
 	sharer  sharer
@@ -55,7 +57,7 @@ type Broker struct {
 
 // New returns a Broker that uses an existing client, which Close closes. The client's own retries should be disabled.
 func New(c redis.UniversalClient) *Broker {
-	b := &Broker{client: c, waits: newWaitSlots(c), configured: map[string]layout{}, maxLens: map[string]int64{}}
+	b := &Broker{client: c, resends: resends(c), waits: newWaitSlots(c), configured: map[string]layout{}, maxLens: map[string]int64{}}
 	b.sharer.topics = map[string]*addQueue{}
 	hookDials(c, &b.links)
 	return b
@@ -121,14 +123,29 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message, ids []st
 
 const defaultRemember = 100 * time.Second
 
+func resends(c redis.UniversalClient) bool {
+	single, is := c.(*redis.Client)
+	return !is || single.Options().MaxRetries > 0
+}
+
 // markUncertain adds the deduplication window to an error after which messages may have been stored.
-func markUncertain(err error, window time.Duration) error {
-	_, isReply := errors.AsType[redis.Error](err)
-	op, isNetwork := errors.AsType[*net.OpError](err)
-	if (isReply && !errcode.RuleOf(err).MayHaveRun) || (isNetwork && op.Op == "dial") {
+func (b *Broker) markUncertain(err error, window time.Duration) error {
+	if !b.mayHaveRun(err) {
 		return err
 	}
 	return &messaging.UncertainError{Window: window, Err: err}
+}
+
+// mayHaveRun reports whether an add may have been applied despite its error. A client that resends
+// returns only its last error, and the reply to an earlier try may have been lost.
+func (b *Broker) mayHaveRun(err error) bool {
+	if _, isReply := errors.AsType[redis.Error](err); isReply {
+		rule := errcode.RuleOf(err)
+		passing := rule.Retry != errcode.Never && rule.Code != errcode.Full // the server checks for a duplicate before FULL
+		return rule.MayHaveRun || (b.resends && passing)
+	}
+	op, isNetwork := errors.AsType[*net.OpError](err)
+	return b.resends || !isNetwork || op.Op != "dial"
 }
 
 // window returns the deduplication window, which the server keeps in whole seconds.
@@ -141,7 +158,7 @@ func (b *Broker) window() time.Duration {
 
 // add adds messages of one topic, and sets stored[i] to the entry ID if the server has confirmed message i.
 func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Message, stored []string) error {
-	l, err := b.configureTopic(ctx, has, msgs[0].Topic)
+	l, err := b.layoutFor(ctx, has, msgs)
 	if err != nil {
 		return err
 	}
@@ -151,7 +168,7 @@ func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Me
 		err = b.addConfigured(ctx, has, l, msgs, stored)
 	}
 	if err != nil && has.idempotent {
-		return markUncertain(err, b.window())
+		return b.markUncertain(err, b.window())
 	}
 	return err
 }
@@ -219,21 +236,56 @@ func (b *Broker) addConfigured(ctx context.Context, has *capabilities, l layout,
 	return b.Failure(err)
 }
 
+// layoutFor is configureTopic for the topic of messages. It rejects a Key whose order would be lost,
+// unless the library relays the message.
+func (b *Broker) layoutFor(ctx context.Context, has *capabilities, msgs []messaging.Message) (layout, error) {
+	topic := msgs[0].Topic
+	l, err := b.configureTopic(ctx, has, topic)
+	if err != nil || !l.dropsOrder() {
+		return l, err
+	}
+	_, relayed := marks.RelayOf(ctx)
+	if relayed || !slices.ContainsFunc(msgs, func(m messaging.Message) bool { return m.Key != "" }) {
+		return l, nil
+	}
+	b.forgetTopic(topic) // an operator may have recreated it
+	if l, err = b.configureTopic(ctx, has, topic); err != nil || !l.dropsOrder() {
+		return l, err
+	}
+	return l, messaging.Permanent(fmt.Errorf("%w: %w: %q is sharded without a KEY; use a topic that has KEY key, or publish without a Key",
+		errors.ErrUnsupported, messaging.ErrUnordered, topic))
+}
+
+func (b *Broker) forgetTopic(topic string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.configured, topic)
+}
+
 // configureTopic sends the settings of a topic to the server, once, and returns the topic's layout.
 func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic string) (layout, error) {
+	relay, _ := marks.RelayOf(ctx)
+	window := relay.Window
+	if b.Remember > 0 {
+		window = b.window()
+	}
 	b.mu.Lock()
 	l, done := b.configured[topic]
 	b.mu.Unlock()
-	if done {
+	if done && l.window >= window {
 		return l, nil
 	}
 	l, err := b.ensureTopic(ctx, has, topic)
 	if err != nil {
 		return l, err
 	}
-	if err := b.setDeduplication(ctx, has, topic); err != nil {
+	err = b.setDeduplication(ctx, has, topic, window)
+	if b.Remember <= 0 && errcode.Is(err, errcode.NoPerm) { // the program has not asked for the window
+		b.warnOfWindow(topic, "cannot extend the deduplication window, so the outbox may add duplicates after an outage", "err", err)
+	} else if err != nil {
 		return l, b.Failure(err)
 	}
+	l.window = window
 	b.mu.Lock()
 	b.configured[topic] = l
 	b.mu.Unlock()
@@ -250,18 +302,19 @@ func millis(d time.Duration) int64 {
 
 // setDeduplication only raises the limits of an existing topic: other publishers may rely on them,
 // and any change clears the remembered IDs.
-func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic string) error {
-	if !has.idempotent || b.Remember <= 0 {
+func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic string, window time.Duration) error {
+	if !has.idempotent || window <= 0 {
 		return nil
 	}
 	reply, err := b.client.Do(ctx, "XINFO", "STREAM", topic).Result()
 	if err != nil && !errcode.Is(err, errcode.NoSuchKey, errcode.NoPerm) {
 		return err
 	}
-	info, wanted := redisconn.FieldsOf(reply), int64(b.window()/time.Second)
+	info, wanted := redisconn.FieldsOf(reply), int64(window/time.Second)
 	seconds := info.Int("idmp-duration")
-	if seconds > wanted {
-		b.warnOfWindow(topic, time.Duration(seconds)*time.Second)
+	if seconds > wanted && b.Remember > 0 {
+		b.warnOfWindow(topic, "the topic keeps its deduplication window, which is longer than Remember; use XCFGSET to shorten it",
+			"window", time.Duration(seconds)*time.Second)
 	}
 	if seconds >= wanted && info.Int("idmp-maxsize") >= int64(has.maxIDMPSize) {
 		return nil
@@ -270,9 +323,8 @@ func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic 
 }
 
 // warnOfWindow logs once for a topic, although each failure configures the topic again.
-func (b *Broker) warnOfWindow(topic string, window time.Duration) {
+func (b *Broker) warnOfWindow(topic, message string, args ...any) {
 	if _, logged := b.warned.LoadOrStore(topic, true); !logged {
-		cmp.Or(b.Logger, slog.Default()).Warn("the topic keeps its deduplication window, which is longer than Remember; use XCFGSET to shorten it",
-			"topic", topic, "window", window)
+		cmp.Or(b.Logger, slog.Default()).With("topic", topic).Warn(message, args...)
 	}
 }

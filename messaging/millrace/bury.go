@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 )
 
 // serverBuries reports whether the server can move the messages of a topic to the dead-letter topic.
@@ -53,13 +54,13 @@ func (m *member) publishDeadLetter(ctx context.Context, d *messaging.Delivery, c
 	s.DeadLetter = m.deadLetterTopic(r.topic)
 	deadLetter := messaging.Letter(d, s, cause)
 	deadLetter.ID += "." + r.id // two entries of another program may have the same ID
-	deadID, err := m.AddJob(ctx, deadLetter)
+	deadID, err := m.AddJob(marks.WithRelay(ctx, marks.Relay{}), deadLetter)
 	switch {
 	case err != nil:
 		return err
 	case m.recording: // an acknowledgment would record the job as done
 		return m.nack(ctx, d, "FATAL", cause, "DEADID", deadID)
-	case m.Settings().Batch <= 1:
+	case d.Batch == "":
 		return m.Ack(ctx, d)
 	}
 	err = m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
@@ -81,7 +82,7 @@ func (m *member) nack(ctx context.Context, d *messaging.Delivery, mode string, c
 		}
 		send(mode)
 		// The group may allow more attempts than this message has. If not, FAIL has ended it, and this does nothing.
-		if mode == "FAIL" && (m.s.AttemptsOf != nil || m.s.Defaults != nil) {
+		if mode == "FAIL" {
 			send("FATAL")
 		}
 	})

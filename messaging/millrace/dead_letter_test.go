@@ -3,6 +3,7 @@ package millrace_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -91,4 +92,14 @@ func TestRedriveFromEndsIfAMessageFailsAgain(t *testing.T) {
 		t.Errorf("moved %d, %v", moved, err)
 	}
 	must.OK(t, worker.Stop(t.Context()))
+}
+
+func TestRedriveFromStripsTheAttempts(t *testing.T) {
+	t.Parallel()
+	j := newJobs(t, mustOpen(t, millracetest.Run(t).URL()), "jobs")
+	j.do("XADD", "failed", "*", "data", "a", "dead-attempts", "[]", "dead-stream", "jobs", "dead-group", "g")
+	must.Get(messaging.RedriveFrom(t.Context(), j.broker, "failed", "jobs", "g"))(t)
+	if entries := j.do("XRANGE", "jobs", "-", "+"); !strings.Contains(entries, "data a") || strings.Contains(entries, "dead-") {
+		t.Errorf("the topic has %s", entries)
+	}
 }

@@ -11,12 +11,15 @@
 // A Millrace that reports a feature level below 8 causes a permanent error.
 //
 // A topic can also be sharded (XQ.TOPIC, or Broker.Shards). The package detects that with XQ.LAYOUT. The topic's KEY then determines the
-// order. If KEY is a field other than key, that field and Message.Key are each other's default. A topic without a KEY keeps no order.
+// order. If KEY is a field other than key, that field and Message.Key are each other's default. A topic without a KEY keeps no order,
+// and rejects a message with a Key.
 //
 // Invariants:
 //
 //  1. A retry is postponed to the server only if it keeps its order, its limits and its count of attempts.
 //  2. Adds that share a round trip succeed, fail and are cancelled independently.
+//  3. A member removes no setting of its group that it does not name, except the order that a named one
+//     replaces. It follows the settings that the group has.
 //
-// It imports messaging, failover, errcode and xqreply.
+// It imports messaging, failover, marks, errcode and xqreply.
 package millrace

@@ -84,7 +84,7 @@ func (m *member) warnOfDeletions(ctx context.Context, topic string) {
 // layoutOf returns the layout for entries that were just read. An operator can compact a topic at any
 // time, so with ChangeFeeds it reads the settings again if the entries may be newer than the last check.
 func (m *member) layoutOf(ctx context.Context, topic string, entries int) (layout, error) {
-	if !m.ChangeFeeds || !m.has.millrace || m.s.Defaults != nil {
+	if !m.ChangeFeeds || !m.has.millrace || m.role.strict {
 		return m.layouts[topic], nil
 	}
 	check := m.feedChecks[topic]
@@ -99,24 +99,28 @@ func (m *member) layoutOf(ctx context.Context, topic string, entries int) (layou
 // checkFeed follows a change of a topic's compaction. After an error the next read tries again; failing
 // this one would leave its entries pending for a whole lease.
 func (m *member) checkFeed(ctx context.Context, topic string) feedCheck {
-	reply, err := m.client.Do(ctx, "XQ.INFO", topic, m.s.Group).Result()
+	stream, group, err := m.readGroup(ctx, topic)
 	if errcode.Is(err, errcode.NoPerm) {
 		return feedCheck{math.MaxInt64, time.Now().Add(time.Minute)}
 	}
 	if err != nil {
 		return feedCheck{}
 	}
-	stream, l := xqreply.InfoOf(reply), m.layouts[topic]
-	group, _ := stream.Group(m.s.Group)
-	wasCompacted := l.compaction.key != ""
+	l := m.layouts[topic]
+	before := l.compaction.key
 	l.compaction = compactionOf(stream.Settings)
 	m.layouts[topic] = l
-	field := m.orderBy(l)
-	isOrdered := field == "" || field == queueopts.First(group.Settings, "ORDERBY")
-	if !isOrdered && (wasCompacted || l.compaction.key != "") {
-		if m.client.Do(ctx, "XQ.ALTER", topic, "GROUP", m.s.Group, "ORDERBY", field).Err() != nil {
+	// An order by the field of an earlier compaction ends with it.
+	has := queueopts.First(group.Settings, "ORDERBY")
+	follows := l.compaction.key != "" || has == before
+	if has != "" && follows && l.orderField() != "" && has != l.orderField() {
+		c := &change{former: group.Settings}
+		c.set("ORDERBY", l.orderField())
+		if m.alterGroup(ctx, topic, c) != nil {
 			return feedCheck{}
 		}
+		group.Settings = c.result()
 	}
+	m.noteSettings(topic, group.Settings)
 	return feedCheck{group.Lag, time.Now().Add(time.Second)}
 }

@@ -70,11 +70,11 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 		return id, nil
 	case e.recurs(): // sending it again is always safe
 	case handled:
-		err = markUncertain(err, max(e.Delay, 0)+b.window())
+		err = b.markUncertain(err, max(e.Delay, 0)+b.window())
 	case e.Delay > 0: // NX recognizes it until it is due
-		err = markUncertain(err, e.Delay)
+		err = b.markUncertain(err, e.Delay)
 	default:
-		err = markUncertain(err, b.window())
+		err = b.markUncertain(err, b.window())
 	}
 	return "", b.explain(ctx, err, slices.Values([][]any{fields}))
 }

@@ -188,8 +188,8 @@ func TestRejectedResultsAreDropped(t *testing.T) {
 	j.worker.HistoryBytes = 4096
 	huge, large, small := j.add("", strings.Repeat("x", 70_000)), j.add("", strings.Repeat("x", 5000)), j.add("", "kept")
 	j.run(echo)
-	j.wantResult(huge, "")
-	j.wantResult(large, "")
+	j.wantResult(huge, messaging.ErrResultDropped.Error())
+	j.wantResult(large, messaging.ErrResultDropped.Error())
 	j.wantResult(small, "kept")
 }
 
@@ -288,4 +288,19 @@ func TestDeadLetterOfARestrictedWorkerIsNotDone(t *testing.T) {
 	j.worker.History, j.worker.DeadLetter = 0, "failed"
 	j.run(func(context.Context, messaging.Message) error { return errors.New("boom") })
 	j.wantResult(j.add("", ""), "the job is dead: boom")
+}
+
+func TestResultDistinguishesWhyASuccessHasNone(t *testing.T) {
+	t.Parallel()
+	b := mustOpen(t, millracetest.Run(t).URL())
+	for want, history := range map[error]time.Duration{messaging.ErrResultDropped: time.Hour, messaging.ErrNoHistory: 0} {
+		j := newJobs(t, b, fmt.Sprint("jobs", history))
+		j.worker.History = history
+		j.run(echo)
+		id := j.add("", strings.Repeat("x", 1<<17))
+		waittest.Until(t, "the job is acknowledged", func() bool { return must.Get(j.Counts(t.Context()))(t).Done == 1 })
+		if _, err := j.Result(t.Context(), id); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
 }

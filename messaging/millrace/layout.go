@@ -5,6 +5,7 @@ import (
 	"context"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/xqreply"
@@ -16,7 +17,8 @@ type layout struct {
 	shards int
 	key    string // the field that selects the shard; empty if there is none
 
-	compaction compaction // set only by a member that reads the topic as a change feed
+	window     time.Duration // the deduplication window that the broker has asked for
+	compaction compaction    // set only by a member that reads the topic as a change feed
 }
 
 func (l layout) sharded() bool { return l.shards > 0 }
@@ -28,6 +30,9 @@ func (l layout) orderField() string {
 	}
 	return cmp.Or(l.compaction.key, fieldKey)
 }
+
+// dropsOrder reports whether the messages of a key spread over the shards, or run concurrently.
+func (l layout) dropsOrder() bool { return l.sharded() && l.key == "" }
 
 // fields returns the entry for a message. Message.Key is the default for the field that selects the shard.
 func (l layout) fields(m *messaging.Message) []any { return l.withKey(Fields(m), m.Key) }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,6 +22,12 @@ import (
 
 // openFake returns a broker whose server passes XADD, XREAD and XQ.LAYOUT to reply, with the connection's number.
 func openFake(t *testing.T, reply func(w io.Writer, conn int)) *millrace.Broker {
+	b := millrace.New(redis.NewClient(&redis.Options{Addr: "127.0.0.1:0", MaxRetries: -1, Protocol: 2, Dialer: dialFake(reply)}))
+	t.Cleanup(func() { b.Close() })
+	return b
+}
+
+func dialFake(reply func(w io.Writer, conn int)) func(context.Context, string, string) (net.Conn, error) {
 	serve := func(conn net.Conn, n int) {
 		defer conn.Close()
 		for in := resptest.NewConn(conn); ; {
@@ -40,18 +47,12 @@ func openFake(t *testing.T, reply func(w io.Writer, conn int)) *millrace.Broker 
 			}
 		}
 	}
-	dials := 0
-	b := millrace.New(redis.NewClient(&redis.Options{
-		Addr: "127.0.0.1:0", MaxRetries: -1, Protocol: 2,
-		Dialer: func(context.Context, string, string) (net.Conn, error) {
-			client, server := net.Pipe()
-			dials++
-			go serve(server, dials)
-			return client, nil
-		},
-	}))
-	t.Cleanup(func() { b.Close() })
-	return b
+	var dials atomic.Int64
+	return func(context.Context, string, string) (net.Conn, error) {
+		client, server := net.Pipe()
+		go serve(server, int(dials.Add(1)))
+		return client, nil
+	}
 }
 
 func TestReadTimeoutMeasuresSilence(t *testing.T) {
@@ -131,4 +132,36 @@ func TestFailedSetupOfATopicIsRetriedBeyondTheWindow(t *testing.T) {
 		_, err := q.Add(t.Context(), messaging.Message{})
 		must.OK(t, err)
 	})
+}
+
+func TestAddIsUnconfirmedIfAnEarlierReplyWasLost(t *testing.T) {
+	slots := func(context.Context) ([]redis.ClusterSlot, error) {
+		return []redis.ClusterSlot{{End: 16383, Nodes: []redis.ClusterNode{{Addr: "127.0.0.1:0"}}}}, nil
+	}
+	// loseFirst closes the connection in the reply to the first add, and rejects the others.
+	loseFirst := func(rejection string) func(io.Writer, int) {
+		var adds atomic.Int64
+		return func(w io.Writer, _ int) {
+			if adds.Add(1) == 1 {
+				fmt.Fprint(w, "+1")
+				w.(net.Conn).Close()
+			}
+			fmt.Fprint(w, rejection)
+		}
+	}
+	const down = "-CLUSTERDOWN x\r\n"
+	for _, client := range []redis.UniversalClient{
+		redis.NewClusterClient(&redis.ClusterOptions{ClusterSlots: slots, Protocol: 2, Dialer: dialFake(loseFirst(down))}),
+		redis.NewClient(&redis.Options{Addr: "127.0.0.1:0", Protocol: 2, Dialer: dialFake(loseFirst(down))}),
+	} {
+		err := millrace.New(client).Publish(t.Context(), messaging.Message{Topic: "jobs", ID: "1"})
+		if _, uncertain := errors.AsType[*messaging.UncertainError](err); !uncertain || !redis.HasErrorPrefix(err, "CLUSTERDOWN") {
+			t.Errorf("%T: %v", client, err)
+		}
+		client.Close()
+	}
+	producer := messaging.Producer{Broker: openFake(t, loseFirst("-NOPERM x\r\n"))}
+	if err := producer.Publish(t.Context(), messaging.Message{Topic: "jobs"}); !errors.Is(err, messaging.ErrUnconfirmed) {
+		t.Errorf("a permanent error after a lost reply: %v", err)
+	}
 }

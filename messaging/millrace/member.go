@@ -56,17 +56,15 @@ func (m *member) receive(ctx context.Context, limit int) (out []*messaging.Deliv
 	} else {
 		command = append(command, "count", max(limit/len(topics), 1))
 	}
-	if m.has.claims && m.Settings().Lease > 0 {
-		command = append(command, "claim", m.Settings().Lease.Milliseconds())
+	if lease := m.rules.Load().longestLease; m.has.claims && lease > 0 { // Millrace itself enforces a shorter one
+		command = append(command, "claim", lease.Milliseconds())
 	}
 	block := m.maxBlock() / time.Duration(max(1, len(m.s.Topics)/len(topics)))
 	out, err = m.reader.read(ctx, command, block, topics, slices.Repeat([]string{">"}, len(topics)))
 	switch {
 	case errcode.Is(err, errcode.NoGroup):
-		for _, topic := range m.s.Topics {
-			if err := m.join(ctx, topic); err != nil {
-				return nil, err
-			}
+		if err := m.rejoin(ctx); err != nil {
+			return nil, err
 		}
 		return nil, fmt.Errorf("the consumer group was deleted and is being recreated: %s", err)
 	case errors.Is(err, os.ErrDeadlineExceeded):
@@ -215,7 +213,7 @@ func (m *member) Release(ctx context.Context, ds ...*messaging.Delivery) error {
 			if owner := m.releaser(r.topic); owner != m.name {
 				p.Do(ctx, "XCLAIM", r.topic, m.s.Group, owner, 0, r.id, "JUSTID")
 			}
-			if m.Settings().Batch > 1 { // the first release frees the whole batch, so the others must check the owner
+			if d.Batch != "" { // the first release frees the whole batch, so the others must check the owner
 				p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, "SILENT", "IDS", 1, r.id)
 			} else if m.has.nacks {
 				p.XNack(ctx, &redis.XNackArgs{Stream: r.topic, Group: m.s.Group, Mode: "SILENT", IDs: []string{r.id}, RetryCount: &count})
@@ -232,7 +230,7 @@ func (m *member) Release(ctx context.Context, ds ...*messaging.Delivery) error {
 // With EXCLUSIVE and no ORDERBY, the server also releases the owner's later messages, which this
 // member may be running already. A second consumer that owns nothing else prevents that.
 func (m *member) releaser(topic string) string {
-	if m.serial[topic] {
+	if m.rulesOf(topic).serial {
 		return m.name + ".release"
 	}
 	return m.name

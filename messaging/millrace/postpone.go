@@ -11,22 +11,13 @@ import (
 	"github.com/millrace-io/millrace/messaging"
 )
 
-// postponable reports whether the server would retry a message as the consumer does. It would count
-// a retry toward a rate, expire it, and without ORDERBY let later messages of its key overtake it,
-// or with EXCLUSIVE hold back all of them.
-func (m *member) postponable(d *messaging.Delivery, e *entry) bool {
-	r := &m.s.Rules
-	limited := r.Expire != 0 || r.Rate != messaging.Rate{} || r.KeyRate != messaging.Rate{}
+// postponable reports whether the server would retry a message as the consumer does, apart from the
+// order of its key. It would count a retry toward a rate, expire it, or with EXCLUSIVE hold back all
+// later messages.
+func (m *member) postponable(d *messaging.Delivery, r topicRules) bool {
+	limited := (r.rated || r.expires) && !m.role.obeysLimits
 	nearLimit := d.Attempt >= maxDeliveries-1 // which stands for unlimited attempts
-	switch {
-	case !m.has.millrace, limited, nearLimit, m.serial[d.Topic]:
-		return false
-	case d.Key == "":
-		return true
-	}
-	orderBy := m.orderBy(m.layouts[d.Topic])
-	at := slices.IndexFunc(e.fields, func(f field) bool { return f.name == orderBy })
-	return orderBy != "" && at >= 0 && e.fields[at].value == d.Key
+	return m.has.millrace && !limited && m.s.Rules.Expire == 0 && !nearLimit && !r.serial
 }
 
 // Postpone implements messaging.RetrySource.

@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 	"github.com/millrace-io/millrace/messaging/millracetest"
 )
 
@@ -162,6 +163,7 @@ func TestWhereARetryWaits(t *testing.T) {
 		want      string
 		rules     messaging.Rules
 		key, acl  string
+		group     string // its settings
 		topic     []any
 		headers   map[string]string
 		err       error
@@ -178,6 +180,8 @@ func TestWhereARetryWaits(t *testing.T) {
 		"key with priority":    {want: process, key: "k", rules: messaging.Rules{PriorityBy: "p"}},
 		"key with fairness":    {want: process, key: "k", rules: messaging.Rules{FairBy: "key"}},
 		"key without KEY":      {want: process, key: "k", topic: []any{}},
+		"the group's order":    {want: process, key: "k", group: "PRIORITYBY p"},
+		"the group's rate":     {want: process, group: "RATE 100 1000"},
 		"key differs from KEY": {want: process, key: "k", topic: []any{"KEY", "customer"}, headers: map[string]string{"customer": "c"}},
 		"one order":            {want: process, topic: []any{}, rules: messaging.Rules{Exclusive: true}},
 		"Expire":               {want: process, rules: messaging.Rules{Expire: time.Hour}},
@@ -200,6 +204,9 @@ func TestWhereARetryWaits(t *testing.T) {
 			if row.topic != nil {
 				j.do(append([]any{"XQ.TOPIC", name, "SHARDS", 1}, row.topic...)...)
 			}
+			if row.group != "" {
+				j.createGroup("ACKWAIT 90000 " + row.group)
+			}
 			j.worker.Rules, j.worker.Retry = row.rules, messaging.Retry{Min: time.Second, Max: time.Second, Attempts: 1000, InProcess: row.inProcess}
 			// Only a retry in the process runs again without another delivery.
 			var runs atomic.Int64
@@ -212,7 +219,8 @@ func TestWhereARetryWaits(t *testing.T) {
 				}
 				return errBoom
 			})
-			id := must.Get(j.Add(t.Context(), messaging.Message{Key: row.key, Headers: row.headers}))(t)
+			relayed := marks.WithRelay(t.Context(), marks.Relay{}) // so that a topic without a KEY accepts it
+			id := must.Get(j.Add(relayed, messaging.Message{Key: row.key, Headers: row.headers}))(t)
 			waittest.Until(t, "the second attempt", func() bool { return runs.Load() == 2 })
 			got := server
 			if must.Get(j.Job(t.Context(), id))(t).Attempts == 1 {

@@ -24,8 +24,8 @@ type reader struct {
 	filter   *filter.Filter // nil if the server applies it
 	// layoutOf returns the layout of a topic from which entries were read.
 	layoutOf func(ctx context.Context, topic string, entries int) (layout, error)
-	// postponable returns Delivery.Postponable. It is nil without a group.
-	postponable func(*messaging.Delivery, *entry) bool
+	// annotate sets the fields that depend on the group. It is nil without a group.
+	annotate func(*messaging.Delivery, *entry)
 }
 
 func newReader(c redis.UniversalClient) reader {
@@ -76,7 +76,9 @@ func (r reader) read(ctx context.Context, command []any, block time.Duration, to
 			d := e.delivery(topic, r.filter)
 			l.locate(&d.Message, &e)
 			l.compaction.expose(&d.Message, &e)
-			d.Postponable = r.postponable != nil && r.postponable(d, &e)
+			if r.annotate != nil {
+				r.annotate(d, &e)
+			}
 			out = append(out, d)
 		}
 		delete(streams, topic) // a topic may be named twice

@@ -7,11 +7,14 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 )
 
-// Redrive implements messaging.Redriver. The server itself returns the messages to the group.
+// Redrive implements messaging.Redriver. The server itself returns the messages to the group, from the
+// default dead-letter topic and from the group's.
 // If the topic's retention has no space for all, the rest remain dead letters, and the error is FULL.
 func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, err error) {
 	has, err := b.capabilities(ctx)
@@ -22,6 +25,19 @@ func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 	if !has.millrace {
 		return messaging.RedriveFrom(ctx, b, dead, topic, group)
 	}
+	moved, err = b.redriveFrom(ctx, dead, topic, group)
+	if err != nil {
+		return moved, err
+	}
+	settings, err := b.groupSettings(ctx, topic, group)
+	if values, has := queueopts.Get(settings, "DEADLETTER"); has && values[1] != dead {
+		more, err := b.redriveFrom(ctx, values[1], topic, group)
+		return moved + more, err
+	}
+	return moved, err
+}
+
+func (b *Broker) redriveFrom(ctx context.Context, dead, topic, group string) (moved int, err error) {
 	newest, err := b.client.XRevRangeN(ctx, dead, "+", "-", 1).Result()
 	if err != nil || len(newest) == 0 {
 		return 0, b.Failure(err)
@@ -48,6 +64,7 @@ func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 	if !has.millrace {
 		return b.Publish(ctx, m)
 	}
+	ctx = marks.WithRelay(ctx, marks.Relay{})
 	l, err := b.configureTopic(ctx, has, m.Topic)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package millrace
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,39 +33,28 @@ func checkRate(r *messaging.Rules, topic string, l layout) error {
 		errors.ErrUnsupported, l.shards, topic)
 }
 
-// appendRules appends the options of XQ.SET that select and order the messages.
-func (m *member) appendRules(args []any, l layout) []any {
-	r := m.s.Rules
-	if r.FairBy == messaging.KeyField && l.key != "" {
-		r.FairBy = l.key
-	}
-	option := func(given bool, words ...any) {
-		if given {
-			args = append(args, words...)
+// planRules names the options that select and order the messages.
+func (m *member) planRules(c *change, l layout) {
+	r := &m.s.Rules
+	field := func(name string) string {
+		if name == messaging.KeyField {
+			return cmp.Or(l.key, name)
 		}
+		return name
 	}
 	for _, t := range m.filter.Terms() {
-		args = append(args, "FILTER", t.Field, t.Pattern)
+		c.set("FILTER", t.Field, t.Pattern)
 	}
-	option(m.orderBy(l) != "", "ORDERBY", m.orderBy(l))
-	option(r.Batch != 0, "BATCH", r.Batch)
-	option(r.FairBy != "", "FAIRBY", r.FairBy)
-	option(r.KeyLimit != 0, "KEYLIMIT", r.KeyLimit)
-	option(r.PriorityBy != "", "PRIORITYBY", r.PriorityBy)
-	option(r.Rate != messaging.Rate{}, "RATE", r.Rate.Count, r.Rate.Per.Milliseconds())
-	option(r.Rate != messaging.Rate{} && (r.RatePerShard || l.shards == 1), "PERSHARD")
-	option(r.KeyRate != messaging.Rate{}, "KEYRATE", r.KeyRate.Count, r.KeyRate.Per.Milliseconds())
-	option(r.Expire != 0, "EXPIRE", r.Expire.Milliseconds())
-	option(r.Exclusive, "EXCLUSIVE")
-	return args
-}
-
-// orderBy returns the field of the group's ORDERBY, or "" if it has none.
-func (m *member) orderBy(l layout) string {
-	if m.s.Rules.FairBy != "" || m.s.Rules.PriorityBy != "" {
-		return ""
-	}
-	return l.orderField()
+	c.setIf(r.OrderBy != "", "ORDERBY", field(r.OrderBy))
+	c.setIf(r.Batch != 0, "BATCH", r.Batch)
+	c.setIf(r.FairBy != "", "FAIRBY", field(r.FairBy))
+	c.setIf(r.KeyLimit != 0, "KEYLIMIT", r.KeyLimit)
+	c.setIf(r.PriorityBy != "", "PRIORITYBY", r.PriorityBy)
+	c.setIf(r.Rate != messaging.Rate{}, "RATE", r.Rate.Count, r.Rate.Per.Milliseconds())
+	c.setIf(r.Rate != messaging.Rate{} && (r.RatePerShard || l.shards == 1), "PERSHARD")
+	c.setIf(r.KeyRate != messaging.Rate{}, "KEYRATE", r.KeyRate.Count, r.KeyRate.Per.Milliseconds())
+	c.setIf(r.Expire != 0, "EXPIRE", r.Expire.Milliseconds())
+	c.setIf(r.Exclusive, "EXCLUSIVE")
 }
 
 // passes reports whether the entry matches a filter, which may be nil.

@@ -18,7 +18,7 @@ func (b *Broker) Schedule(ctx context.Context, name string, when messaging.Timin
 	if err != nil {
 		return err
 	}
-	l, err := b.configureTopic(ctx, has, m.Topic)
+	l, err := b.layoutFor(ctx, has, []messaging.Message{m})
 	if err != nil {
 		return err
 	}

@@ -1,62 +1,210 @@
 package millrace
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/messaging"
 )
+
+// This file writes the settings of a member's group (invariant 3).
 
 const (
 	maxDeliveries       = 1_000_000 // the largest number that DEADLETTER accepts
 	defaultConsumerIdle = time.Hour
+	defaultLease        = 30 * time.Second
 )
 
-// configureGroup replaces the settings of the member's group in a topic, except those that a Consumer cannot express.
-func (m *member) configureGroup(ctx context.Context, topic string, l layout, created bool) error {
-	history := m.historySettings()
+// role is what Subscription.Defaults decides.
+type role struct {
+	defaults messaging.GroupDefaults
+
+	setsLimit   bool // DEADLETTER gets the member's attempts; otherwise it is only raised
+	keepsFilter bool // a FILTER that the member does not name is no error
+	// strict rejects a group with another order, a topic with another compaction, and a plain group that
+	// is in use. It needs XQ.INFO.
+	strict bool
+	// obeysLimits makes retries wait in the server although they count toward the group's rates there.
+	obeysLimits bool
+}
+
+func roleOf(s *messaging.Subscription) role {
+	if s.Defaults == nil {
+		return role{setsLimit: true, keepsFilter: s.Rules.KeepFilter}
+	}
+	return role{defaults: *s.Defaults, keepsFilter: true, strict: true, obeysLimits: true}
+}
+
+// configureGroup changes the settings of the member's group in a topic.
+func (m *member) configureGroup(ctx context.Context, topic string, l layout) error {
 	if !m.has.millrace {
-		if history != nil {
+		if m.s.History != 0 || m.s.HistoryBytes != 0 {
 			return needsJobs("History", errNotMillrace)
 		}
 		return nil
 	}
-	info, err := m.client.Do(ctx, "XQ.INFO", topic, m.s.Group).Result()
-	if err != nil && !errcode.Is(err, errcode.NoPerm) {
+	stream, group, err := m.readGroup(ctx, topic)
+	if err != nil && (m.role.strict || !errcode.Is(err, errcode.NoPerm)) {
 		return m.Failure(err)
 	}
-	stream := xqreply.InfoOf(info)
-	group, known := stream.Group(m.s.Group)
-	l = m.joinFeed(ctx, topic, l, stream, group)
-	former := group.Settings
-	args := []any{topic, "GROUP", m.s.Group, "ACKWAIT", max(m.s.Lease.Milliseconds(), 100)}
-	if m.serverBuries(topic) {
-		args = append(args, "DEADLETTER", m.deliveryLimit(), m.deadLetterTopic(topic))
+	if !m.role.strict {
+		l = m.joinFeed(ctx, topic, l, stream, group)
 	}
-	if idle := m.consumerIdle(former, created); idle > 0 {
-		args = append(args, "CONSUMERIDLE", idle)
+	c := m.planChange(topic, l, group)
+	if err := m.checkChange(c, stream, group); err != nil {
+		return messaging.Permanent(fmt.Errorf("group %q of %q %w", m.s.Group, topic, err))
 	}
-	args = slices.Concat(m.appendRules(args, l), history)
-	send := func(command string, more ...any) error {
-		return m.client.Do(ctx, slices.Concat([]any{command}, args, more)...).Err()
+	if err := m.setDefaultRetention(ctx, topic, group); err != nil { // first, so that a crash cannot skip it
+		return err
 	}
+	if err := m.alterGroup(ctx, topic, c); err != nil {
+		if kept := c.foreign(); kept != nil && errcode.Is(err, "ERR *") {
+			err = fmt.Errorf("%w; group %q keeps %s, unless Rules.Unset names them", err, m.s.Group, strings.Join(kept, " "))
+		}
+		return m.Failure(err)
+	}
+	if kept := c.foreign(); kept != nil {
+		m.s.Logger.Info("keeping settings of the group that the consumer does not name",
+			"topic", topic, "group", m.s.Group, "settings", strings.Join(kept, " "))
+	}
+	m.noteSettings(topic, c.result())
+	return nil
+}
 
-	// Another member may have just created the group. XQ.SET could remove its CONSUMERIDLE.
-	if !created && known && len(former) == 0 && send("XQ.ALTER") == nil {
+func (m *member) readGroup(ctx context.Context, topic string) (xqreply.Info, xqreply.Group, error) {
+	reply, err := m.client.Do(ctx, "XQ.INFO", topic, m.s.Group).Result()
+	stream := xqreply.InfoOf(reply)
+	group, _ := stream.Group(m.s.Group)
+	return stream, group, err
+}
+
+func (m *member) alterGroup(ctx context.Context, topic string, c *change) error {
+	if c.words() == nil {
 		return nil
 	}
-	kept := operatorSettings(former, l, slices.Contains(args, any("PERSHARD")))
-	err = send("XQ.SET", kept...)
-	if conflict := err; kept != nil && errcode.Is(conflict, "ERR *") { // such as a GROUPIDLE below the lease
-		if err = send("XQ.SET"); err == nil {
-			m.s.Logger.Warn("removed settings of the group that conflict with the consumer's", "topic", topic, "settings", kept, "err", conflict)
-		}
+	return m.client.Do(ctx, slices.Concat([]any{"XQ.ALTER", topic, "GROUP", m.s.Group}, redisconn.Args(c.words()))...).Err()
+}
+
+// isUnused reports whether a group has delivered nothing. Its creator may have crashed, be about to set
+// it up, or have left that to the workers.
+func isUnused(g xqreply.Group) bool { return g.Deliveries == 0 && g.Pending == 0 }
+
+func (m *member) namesLease() bool { return m.s.Lease != 0 && !m.s.KeepLease }
+
+// planChange returns the settings that the subscription names, and the defaults that the group lacks.
+func (m *member) planChange(topic string, l layout, group xqreply.Group) *change {
+	s, c := &m.s, &change{former: group.Settings}
+	lease := max(cmp.Or(s.Lease, defaultLease).Milliseconds(), 100)
+	c.setIf(m.namesLease(), "ACKWAIT", lease)
+	c.setIf(s.History != 0, "HISTORY", millis(s.History))
+	c.setIf(s.HistoryBytes != 0, "HISTORYBYTES", s.HistoryBytes)
+	c.setIf(s.ConsumerIdle > 0, "CONSUMERIDLE", millis(s.ConsumerIdle))
+	m.planRules(c, l)
+	c.remove(s.Rules.Unset...)
+	if s.ConsumerIdle < 0 {
+		c.remove("CONSUMERIDLE")
 	}
-	return m.Failure(err)
+	m.planOrder(c, l)
+	m.planDeadLetters(c, topic, isUnused(group))
+	c.fill(true, "ACKWAIT", lease)
+	c.fill(isUnused(group), "CONSUMERIDLE", millis(defaultConsumerIdle))
+	if history := m.role.defaults.History; history > 0 {
+		c.fill(isUnused(group), "HISTORY", millis(history))
+	}
+	return c
+}
+
+// planOrder replaces the group's order with a named one, or else orders a group without one by key.
+func (m *member) planOrder(c *change, l layout) {
+	if queueopts.Sorting(c.named) != "" {
+		c.remove("ORDERBY", "FAIRBY", "PRIORITYBY")
+		if !hasAny(c.named, "ORDERBY") {
+			c.remove("BATCH")
+		}
+		if !hasAny(c.named, "FAIRBY") {
+			c.remove("KEYLIMIT")
+		}
+		return
+	}
+	field := l.orderField()
+	if field == "" {
+		return
+	}
+	// The server orders the queues of a compacted topic by no other field.
+	c.setIf(l.compaction.key != "" && hasAny(c.kept(), "ORDERBY"), "ORDERBY", field)
+	c.fill(queueopts.Sorting(c.result()) == "", "ORDERBY", field)
+}
+
+func (m *member) planDeadLetters(c *change, topic string, unused bool) {
+	limit, dead := m.deliveryLimit(), m.deadLetterTopic(topic)
+	former, limited := queueopts.Get(c.former, "DEADLETTER")
+	switch {
+	case c.names("DEADLETTER"):
+	case !m.serverBuries(topic):
+		// The member adds the dead letters itself. After a crash, that takes one more delivery.
+		c.raiseLimit(min(limit+1, maxDeliveries))
+	case m.role.setsLimit && limited && m.s.DeadLetter == "" && former[1] != dead:
+		c.set("DEADLETTER", limit, former[1])
+	case m.role.setsLimit:
+		c.set("DEADLETTER", limit, dead)
+	case m.s.DeadLetter != "":
+		c.set("DEADLETTER", max(limit, queueopts.Number(c.former, "DEADLETTER", 0)), dead)
+	default:
+		c.raiseLimit(limit)
+		c.fill(unused, "DEADLETTER", limit, dead)
+	}
+}
+
+// checkChange returns an error if the member cannot work with the settings that the group keeps, or
+// would change what its other workers rely on.
+func (m *member) checkChange(c *change, stream xqreply.Info, group xqreply.Group) error {
+	if terms, filtered := queueopts.Get(c.kept(), "FILTER"); filtered && !m.role.keepsFilter {
+		return fmt.Errorf("has FILTER %s, so this consumer would miss messages; name it in Rules.Filter or Rules.Unset, or set Rules.KeepFilter",
+			strings.Join(terms, " "))
+	}
+	if !m.role.strict {
+		return nil
+	}
+	needs := cmp.Or(queueopts.Sorting(c.named), queueopts.Sorting(c.defaults))
+	needsField, ordered := strings.CutPrefix(needs, "ORDERBY ")
+	if field := compactionOf(stream.Settings).key; field != "" && ordered && field != needsField {
+		return fmt.Errorf("is in a topic that is compacted by %q, and so ordered by that field, but this worker needs %s; use another topic",
+			field, needs)
+	}
+	if !isUnused(group) && !m.namesLease() && !hasAny(c.former, "ACKWAIT") {
+		return errors.New("is in use as a plain consumer group; set Lease to turn it into a work queue")
+	}
+	if has := queueopts.Sorting(c.former); has != "" && has != needs {
+		return fmt.Errorf("has %s, but this worker needs %s; declare the same order in all workers, or unset it", has, cmp.Or(needs, "none"))
+	}
+	return nil
+}
+
+// setDefaultRetention applies GroupDefaults.DeleteAcked.
+func (m *member) setDefaultRetention(ctx context.Context, topic string, group xqreply.Group) error {
+	if !m.role.defaults.DeleteAcked || len(group.Settings) > 0 || !isUnused(group) {
+		return nil
+	}
+	reply, err := m.client.Do(ctx, "XQ.INFO", topic).Result()
+	stream := xqreply.InfoOf(reply)
+	configured := hasAny(stream.Settings, "MAXLEN", "MAXAGE", "MAXBYTES", "REFUSE", "REFUSEBYTES", "COMPACTBY")
+	if err != nil || configured || len(stream.Groups) != 1 {
+		return m.Failure(err)
+	}
+	if stream.Groups[0].Lag < stream.Length { // skipped entries count as acknowledged
+		return nil
+	}
+	words := (&TopicSettings{DeleteAcked: true}).limitWords()
+	return m.Failure(m.client.Do(ctx, append([]any{"XQ.ALTER", topic}, words...)...).Err())
 }
 
 // deliveryLimit returns the number for DEADLETTER. With unlimited attempts, the server must still
@@ -66,41 +214,4 @@ func (m *member) deliveryLimit() int64 {
 		return maxDeliveries
 	}
 	return min(int64(m.s.Attempts), maxDeliveries)
-}
-
-// operatorSettings returns those of a group's former settings for which a Consumer has no field.
-func operatorSettings(former []string, l layout, confirmed bool) (args []any) {
-	for _, option := range queueopts.Split(former) {
-		switch option[0] {
-		case "MAXINFLIGHT":
-			if l.shards > 0 && !confirmed {
-				args = append(args, "PERSHARD")
-			}
-			fallthrough
-		case "BACKOFF", "GROUPIDLE":
-			args = append(args, redisconn.Args(option)...)
-		}
-	}
-	return args
-}
-
-func (m *member) historySettings() (args []any) {
-	if m.s.History != 0 {
-		args = append(args, "HISTORY", millis(m.s.History))
-	}
-	if m.s.HistoryBytes != 0 {
-		args = append(args, "HISTORYBYTES", m.s.HistoryBytes)
-	}
-	return args
-}
-
-// consumerIdle returns the value for CONSUMERIDLE, given the group's former settings.
-func (m *member) consumerIdle(former []string, created bool) int64 {
-	switch {
-	case m.s.ConsumerIdle != 0:
-		return millis(m.s.ConsumerIdle)
-	case created:
-		return millis(defaultConsumerIdle)
-	}
-	return queueopts.Number(former, "CONSUMERIDLE", 0)
 }

@@ -59,9 +59,7 @@ func (b *Broker) shardedFailure(topic string, err error) error {
 	}
 	err = b.Failure(err)
 	if errors.Is(err, errTopicDeleted) || messaging.Classify(err) == messaging.Hopeless {
-		b.mu.Lock()
-		delete(b.configured, topic)
-		b.mu.Unlock()
+		b.forgetTopic(topic)
 	}
 	return err
 }

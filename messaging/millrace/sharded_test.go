@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
@@ -32,6 +33,7 @@ func TestShardedTopics(t *testing.T) {
 		"ReplacesAStream":        sharded.replacesAStream,
 		"RateNeedsConsent":       sharded.rateNeedsConsent,
 		"FullShardFailsTheBatch": sharded.fullShardFailsTheBatch,
+		"KeyNeedsAKEY":           sharded.keyNeedsAKEY,
 		"ClusterClient":          sharded.clusterClient,
 	} {
 		t.Run(name, func(t *testing.T) { test(sharded{t, mustOpen(t, server.URL()), server.Addr}) })
@@ -153,4 +155,32 @@ func (s sharded) clusterClient() {
 	s.broker.Shards = 4
 	s.publish("01230123")
 	s.want(4, "8")
+}
+
+func (s sharded) keyNeedsAKEY() {
+	ctx, producer, m := s.Context(), messaging.Producer{Broker: s.broker}, s.batch("0")[0]
+	s.do("XQ.TOPIC", "SHARDS", 4)
+	for call, err := range map[string]error{
+		"Publish":  producer.Publish(ctx, messaging.Message{Topic: s.Name()}, m),
+		"Schedule": producer.Schedule(ctx, "n", messaging.Timing{Every: time.Hour}, m),
+	} {
+		if !errors.Is(err, messaging.ErrUnordered) || messaging.Classify(err) != messaging.Hopeless || errors.Is(err, messaging.ErrUnconfirmed) {
+			s.Errorf("%s: %v", call, err)
+		}
+	}
+	s.want(4, "0")
+
+	// Dead letters and redrives pass.
+	dead := "failed." + s.Name()
+	must.OK(s, s.broker.Client().Do(ctx, "XQ.TOPIC", dead, "SHARDS", 2).Err())
+	s.do("XADD", "*", "key", "0", "data", "")
+	member := subscribe(s.T, s.broker, messaging.Subscription{Topics: []string{s.Name()}, Group: "g", DeadLetter: dead})
+	must.OK(s, member.Bury(ctx, receive(s.T, member, 1)[0], errBoom))
+	if moved, err := messaging.RedriveFrom(ctx, opaqueBroker{s.broker}, dead, s.Name(), "g"); moved != 1 || err != nil {
+		s.Errorf("redrove %d dead letters: %v", moved, err)
+	}
+
+	s.do("DEL")
+	s.do("XQ.TOPIC", "SHARDS", 4, "KEY", "key")
+	s.publish("0")
 }

@@ -120,7 +120,7 @@ func (m *member) ackAsDropped(ctx context.Context, ds []*messaging.Delivery) (re
 func (m *member) warnOfResult(d *messaging.Delivery, err error) {
 	if time.Since(m.resultWarned) >= time.Second {
 		m.resultWarned = time.Now()
-		m.s.Logger.Warn("acknowledging a message without its result", "topic", d.Topic, "id", d.ID, "err", err)
+		m.s.Logger.Warn("acknowledging a message without its result", "topic", d.Topic, "id", d.JobID, "type", d.Headers["type"], "err", err)
 	}
 }
 

@@ -1,10 +1,12 @@
 package millrace
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -30,7 +32,8 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	if err != nil {
 		return nil, messaging.Permanent(err)
 	}
-	if s.Defaults != nil && !has.millrace {
+	role := roleOf(&s)
+	if role.strict && !has.millrace {
 		return nil, needsJobs(fmt.Sprintf("this worker of %q", s.Topics), errNotMillrace)
 	}
 	reader := newReader(b.client)
@@ -43,24 +46,31 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	if s.Logger == nil {
 		s.Logger = slog.New(slog.DiscardHandler)
 	}
-	m := &member{Broker: b, reader: reader, filter: wanted, s: s, has: has, name: "m-" + rand.Text()[:12]}
-	m.layouts, m.serial = map[string]layout{}, map[string]bool{}
-	m.feedChecks = map[string]feedCheck{}
+	m := &member{Broker: b, reader: reader, filter: wanted, s: s, role: role, has: has, name: memberName()}
+	m.layouts, m.feedChecks = map[string]layout{}, map[string]feedCheck{}
 	m.reader.layoutOf = m.layoutOf
-	m.reader.postponable = m.postponable
-	m.settings.Store(&messaging.GroupSettings{Lease: s.Lease, Batch: s.Rules.Batch})
+	m.reader.annotate = m.annotate
+	m.rules.Store(&groupRules{messaging.GroupSettings{Lease: s.Lease}, s.Lease, map[string]topicRules{}})
 	for _, topic := range s.Topics {
-		if err := m.join(ctx, topic); err != nil {
+		if _, err := m.join(ctx, topic); err != nil {
 			return nil, err
 		}
-		m.serial[topic] = s.Rules.Exclusive && m.layouts[topic].orderField() == ""
 	}
-	if s.Defaults != nil {
-		if err := m.follow(ctx); err != nil {
-			return nil, err
-		}
+	following, stop := context.WithCancel(context.WithoutCancel(ctx))
+	m.stopFollowing = stop
+	if has.millrace && len(s.Topics) > 0 {
+		go m.follow(following)
+	}
+	if s.Joined != nil {
+		s.Joined(m)
 	}
 	return m, nil
+}
+
+// memberName returns a unique consumer name, by which an operator can find the process.
+func memberName() string {
+	host, _ := os.Hostname() // empty after an error
+	return fmt.Sprintf("%s-%d-%s", cmp.Or(host, "unknown"), os.Getpid(), strings.ToLower(rand.Text()[:8]))
 }
 
 // member is a consumer in a group.
@@ -71,7 +81,7 @@ type member struct {
 	filter  *filter.Filter
 	has     *capabilities
 	name    string
-	serial  map[string]bool   // topics in which the group has EXCLUSIVE without ORDERBY
+	role    role
 	layouts map[string]layout // as of the last join
 	swept   time.Time         // when sweep last claimed the messages of dead members
 	turn    int               // counts reads, to choose the next topic if each is read separately
@@ -86,18 +96,18 @@ type member struct {
 	postponingChecked time.Time
 	resultWarned      time.Time
 
-	settings      atomic.Pointer[messaging.GroupSettings]
-	stopFollowing context.CancelFunc // nil without Subscription.Defaults
+	rules         knownRules
+	stopFollowing context.CancelFunc
 }
 
 // join creates the group on a topic if it does not exist, and makes it a work queue if the server supports that.
-func (m *member) join(ctx context.Context, topic string) error {
+func (m *member) join(ctx context.Context, topic string) (created bool, err error) {
 	l, err := m.ensureTopic(ctx, m.has, topic)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if err := checkRate(&m.s.Rules, topic, l); err != nil {
-		return messaging.Permanent(err)
+		return false, messaging.Permanent(err)
 	}
 	m.layouts[topic] = l
 	from := "0"
@@ -105,17 +115,32 @@ func (m *member) join(ctx context.Context, topic string) error {
 		from = "$"
 	}
 	err = m.client.XGroupCreateMkStream(ctx, topic, m.s.Group, from).Err()
-	created := err == nil
+	created = err == nil
 	if errcode.Is(err, errcode.OOM) && m.client.XPending(ctx, topic, m.s.Group).Err() == nil {
 		err = nil // the group exists, and its workers free memory
 	}
 	if err != nil && !errcode.Is(err, errcode.BusyGroup) {
-		return m.Failure(err)
+		return false, m.Failure(err)
 	}
-	if m.s.Defaults != nil {
-		return m.adoptGroup(ctx, topic, l)
+	return created, m.configureGroup(ctx, topic, l)
+}
+
+// rejoin recreates the group after it was deleted.
+func (m *member) rejoin(ctx context.Context) error {
+	effect := "every message that is still in the topic runs again"
+	if m.s.FromNow {
+		effect = "its unfinished messages are skipped"
 	}
-	return m.configureGroup(ctx, topic, l, created)
+	for _, topic := range m.s.Topics {
+		created, err := m.join(ctx, topic)
+		if created {
+			m.s.Logger.Error("recreated the group, which was deleted; "+effect, "topic", topic, "group", m.s.Group)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // deadLetterTopic returns the dead-letter topic for a topic. By default it is in the same hash slot as the topic, so that the server
@@ -150,9 +175,7 @@ func tag(key string) string {
 
 // Close implements messaging.Source. It deletes the consumer unless it has pending messages.
 func (m *member) Close() error {
-	if m.stopFollowing != nil {
-		m.stopFollowing()
-	}
+	m.stopFollowing()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	for _, topic := range m.s.Topics {

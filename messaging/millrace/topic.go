@@ -187,6 +187,16 @@ func (b *Broker) streamSettings(ctx context.Context, topic string) ([]string, er
 	return xqreply.InfoOf(reply).Settings, nil
 }
 
+// groupSettings is like streamSettings, for a group.
+func (b *Broker) groupSettings(ctx context.Context, topic, name string) ([]string, error) {
+	reply, err := b.client.Do(ctx, "XQ.INFO", topic, name).Result()
+	if err != nil && !errcode.Is(err, errcode.NoSuchKey, errcode.NoGroup, errcode.NoPerm) {
+		return nil, b.Failure(err)
+	}
+	group, _ := xqreply.InfoOf(reply).Group(name)
+	return group.Settings, nil
+}
+
 // hasAny reports whether the settings of a stream or a group include one of the options.
 func hasAny(settings []string, options ...string) bool {
 	return slices.ContainsFunc(queueopts.Split(settings), func(o []string) bool { return slices.Contains(options, o[0]) })

@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/messaging"
 )
@@ -73,6 +74,11 @@ func (b *Broker) AwaitJob(ctx context.Context, topic, group, id string) (messagi
 		syncx.Sleep(ctx, b.waits.scheduled.pause(job.Due))
 	}
 	switch {
+	case err == nil && job.State == messaging.JobUnknown:
+		settings, _ := b.groupSettings(ctx, topic, group) // without them, the job is merely unknown
+		if len(settings) > 0 && queueopts.Number(settings, "HISTORY", 0) == 0 {
+			return job, messaging.ErrNoHistory
+		}
 	case errors.Is(err, errEarly):
 		return job, err
 	case awaitsWorker(err):
