@@ -1,8 +1,12 @@
 package millrace
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -10,13 +14,19 @@ import (
 	"github.com/millrace-io/millrace/messaging"
 )
 
-// Once changes data on the server exactly once per message, however often its handler runs. change queues commands, which run
-// atomically together with a marker that m is done. If m is already done, Once does nothing and returns nil.
+// Once changes data on the server exactly once per message and consumer group, however often the
+// handler runs. change queues commands, which run atomically together with markers that m is done. If
+// m is already done, Once does nothing and returns nil. ctx must derive from the handler's context;
+// otherwise key stands for the group.
 //
-// key is one of the keys that change writes; all of them must be in the same hash slot. The marker expires after keep, which must be
-// longer than the longest possible time until a message is acknowledged.
+// key is one of the keys that change writes; all of them must be in the same hash slot. The markers
+// expire after keep, which must be longer than the longest possible time until a message is acknowledged.
 //
-// Once recognizes a message by its topic and ID. If other programs give several messages the same ID, append m.Origin to m.ID.
+// Once returns a permanent error if the group has applied the ID of m with other content or another key.
+// If other programs give several messages the same ID, append m.Origin to m.ID.
+//
+// The server does not roll back a transaction in which a command fails. If others have succeeded, the
+// error is permanent, and Once rejects the message until the key that the error names is deleted.
 func (b *Broker) Once(ctx context.Context, key string, m messaging.Message, keep time.Duration, change func(tx redis.Pipeliner) error) error {
 	if m.ID == "" {
 		return messaging.Permanent(errors.New("cannot deduplicate a message without an ID"))
@@ -24,21 +34,79 @@ func (b *Broker) Once(ctx context.Context, key string, m messaging.Message, keep
 	if err := b.checkTransactions(ctx, key); err != nil {
 		return err
 	}
-	marker := "{" + tag(key) + "}.done." + m.Topic + "." + m.ID
+	k := markersOf(key, messaging.ConsumerGroup(ctx), &m)
 	for {
+		var sent []redis.Cmder
+		var shared bool
 		err := b.client.Watch(ctx, func(tx *redis.Tx) error {
-			n, err := tx.Exists(ctx, marker).Result()
-			if err != nil || n > 0 {
+			exists, err := k.read(ctx, tx)
+			if err != nil {
 				return err
 			}
-			_, err = tx.TxPipelined(ctx, func(p redis.Pipeliner) error {
-				p.Set(ctx, marker, "1", keep)
+			if done, err := k.isDone(exists); done || err != nil {
+				return err
+			}
+			shared = exists[k.seen]
+			sent, err = tx.TxPipelined(ctx, func(p redis.Pipeliner) error {
+				for _, marker := range k.written() {
+					p.Set(ctx, marker, "1", keep)
+				}
 				return change(p)
 			})
 			return err
-		}, marker)
+		}, k.seen)
+		ran := slices.ContainsFunc(sent, func(c redis.Cmder) bool { return c.Err() == nil })
+		if ran && err != nil {
+			return b.settleOnce(ctx, k, sent, shared)
+		}
 		if !errors.Is(err, redis.TxFailedErr) {
 			return err
 		}
 	}
+}
+
+// settleOnce handles a transaction that has run, but not without errors. shared means that another
+// group has applied the message.
+func (b *Broker) settleOnce(ctx context.Context, k *markers, sent []redis.Cmder, shared bool) error {
+	var failed, lost error
+	partial := false
+	for i, c := range sent {
+		_, isReply := errors.AsType[redis.Error](c.Err())
+		rejected := isReply && !errors.Is(c.Err(), redis.Nil)
+		if rejected {
+			failed = cmp.Or(failed, fmt.Errorf("%s: %w", c.Name(), c.Err()))
+		} else if !isReply {
+			lost = cmp.Or(lost, c.Err())
+		}
+		isScript := strings.HasPrefix(c.Name(), "eval") || c.Name() == "fcall" // it keeps its earlier writes
+		partial = partial || (i >= len(k.written()) && (!rejected || isScript))
+	}
+	if failed == nil {
+		return lost
+	}
+	void := []string{k.group, k.content}
+	if !partial && !shared {
+		void = k.written()
+	}
+	err := messaging.Try(context.WithoutCancel(ctx), 0, func(ctx context.Context) error {
+		return b.Failure(b.Transaction(ctx, k.seen, func(p redis.Pipeliner) {
+			if partial {
+				p.Set(ctx, k.partial[0], failed.Error(), 0)
+			}
+			for _, marker := range void {
+				p.Do(ctx, "SET", marker, "1", "PXAT", 1) // the user may lack DEL
+			}
+		}))
+	})
+	switch {
+	case err != nil:
+		return messaging.Permanent(fmt.Errorf("%w; do not redrive the message, because the failure could not be recorded: %w", failed, err))
+	case partial:
+		return messaging.Permanent(fmt.Errorf("%w; %w", failed, partialError(k.partial[0])))
+	}
+	return failed
+}
+
+func partialError(marker string) error {
+	return fmt.Errorf("the message was applied in part: complete the change by hand, or undo it, delete the key %s and redrive", marker)
 }
