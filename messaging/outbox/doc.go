@@ -8,7 +8,8 @@
 //     rejected them, until the program has disposed of them with Refused.
 //  2. Messages are forwarded in order and with their IDs. Messages that the target rejects permanently are set aside, and do not block
 //     the others.
-//  3. After a crash some messages may be forwarded again, with the same IDs.
+//  3. After a crash some messages may be forwarded again, with the same IDs. The outbox asks the target
+//     to remember them for a day.
 //  4. At most one process uses a directory. After a failed write or sync the outbox accepts no more messages, because the state of the
 //     disk is unknown. The next Open recovers it.
 //
@@ -32,5 +33,5 @@
 // failed sync is final, and a full disk loses nothing. It adds only storage/vfs and golang.org/x/sys to a program's dependencies, and
 // nothing else of the server. Its DESIGN.md explains what tidwall/wal lacks.
 //
-// It imports messaging, storage/log and storage/vfs.
+// It imports messaging, marks, storage/log and storage/vfs.
 package outbox

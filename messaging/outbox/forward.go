@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 	"github.com/millrace-io/millrace/storage/log"
 )
 
@@ -86,6 +87,10 @@ func (o *Outbox) forward(ctx context.Context) error {
 	return o.log.Err()
 }
 
+// window is the deduplication window that the outbox asks of its target. An outage can begin between
+// a write and its confirmation, and the messages are resent when it ends.
+const window = 24 * time.Hour
+
 // messageKey identifies a message as the target's deduplication does.
 type messageKey struct{ topic, identity string }
 
@@ -108,7 +113,7 @@ func (o *Outbox) publish(ctx context.Context, records []record) error {
 		}
 	}
 	producer := messaging.Producer{Broker: o.target}
-	err := producer.Publish(ctx, msgs...)
+	err := producer.Publish(marks.WithRelay(ctx, marks.Relay{Window: window}), msgs...)
 	var partial *messaging.PartialError
 	switch {
 	case err == nil, len(records) == 1 && messaging.Classify(err) == messaging.Hopeless:
