@@ -41,7 +41,7 @@ func (b *broker) AddJob(ctx context.Context, m messaging.Message) (id string, er
 	if err != nil {
 		return "", err
 	}
-	err = b.send(ctx, []messaging.Message{m}, func(ctx context.Context, sent ...messaging.Message) (err error) {
+	err = b.send(ctx, []messaging.Message{m}, "", func(ctx context.Context, sent ...messaging.Message) (err error) {
 		id, err = inner.AddJob(ctx, sent[0])
 		return err
 	})

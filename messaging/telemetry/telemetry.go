@@ -16,6 +16,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 )
 
 // Telemetry holds the providers for spans and metrics.
@@ -52,26 +53,48 @@ func (t Telemetry) seconds(name, description string, longer ...float64) metric.F
 	return h
 }
 
-// attributes returns those that the spans and metrics of an operation share.
-func (t Telemetry) attributes(operation, topic string) []attribute.KeyValue {
-	return []attribute.KeyValue{
+// attributes returns those that the spans and metrics of an operation share. jobType may be empty.
+func (t Telemetry) attributes(operation, topic, jobType string) []attribute.KeyValue {
+	about := []attribute.KeyValue{
 		attribute.String("messaging.system", cmp.Or(t.System, "millrace")),
 		attribute.String("messaging.destination.name", topic),
 		attribute.String("messaging.operation.name", operation),
 		attribute.String("messaging.operation.type", operation),
 	}
+	if jobType != "" {
+		about = append(about, attribute.String("messaging.job.type", jobType))
+	}
+	return about
 }
 
 // w3c writes and reads the header traceparent.
 var w3c propagation.TraceContext
 
 // Publish returns a Broker that creates a span for each publish. The spans of the messages' handlers link to it.
-func (t Telemetry) Publish(b messaging.Broker) messaging.Broker {
-	return &broker{b, t, t.tracer(), t.seconds("messaging.client.operation.duration", "Duration of publish operations.")}
+func (t Telemetry) Publish(b messaging.Broker) messaging.Broker { return &broker{b, t.sender()} }
+
+// Add returns a Middleware for jobs.Queue.SetMiddleware, which does for each Add what Publish does for a broker.
+func (t Telemetry) Add() messaging.Middleware {
+	s := t.sender()
+	return func(next messaging.Handler) messaging.Handler {
+		add := func(ctx context.Context, sent ...messaging.Message) error { return next(ctx, sent[0]) }
+		return func(ctx context.Context, m messaging.Message) error {
+			return s.send(ctx, []messaging.Message{m}, marks.JobType(ctx), add)
+		}
+	}
 }
 
 type broker struct {
 	messaging.Broker
+	sender
+}
+
+func (t Telemetry) sender() sender {
+	return sender{t, t.tracer(), t.seconds("messaging.client.operation.duration", "Duration of publish operations.")}
+}
+
+// sender creates the spans and metrics of producers.
+type sender struct {
 	telemetry Telemetry
 	tracer    trace.Tracer
 	took      metric.Float64Histogram
@@ -79,14 +102,14 @@ type broker struct {
 
 // Publish implements messaging.Broker.
 func (b *broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
-	return b.send(ctx, msgs, b.Broker.Publish)
+	return b.send(ctx, msgs, "", b.Broker.Publish)
 }
 
 // send calls publish in a span, with copies of the messages that carry the span's context.
-func (b *broker) send(ctx context.Context, msgs []messaging.Message, publish func(context.Context, ...messaging.Message) error) error {
+func (s sender) send(ctx context.Context, msgs []messaging.Message, jobType string, publish func(context.Context, ...messaging.Message) error) error {
 	began := time.Now()
-	about := b.telemetry.attributes("send", msgs[0].Topic)
-	ctx, span := b.tracer.Start(ctx, "send "+msgs[0].Topic, trace.WithSpanKind(trace.SpanKindProducer),
+	about := s.telemetry.attributes("send", msgs[0].Topic, jobType)
+	ctx, span := s.tracer.Start(ctx, "send "+msgs[0].Topic, trace.WithSpanKind(trace.SpanKindProducer),
 		trace.WithAttributes(append(about, attribute.Int("messaging.batch.message_count", len(msgs)))...))
 	defer span.End()
 	sent := make([]messaging.Message, len(msgs))
@@ -104,7 +127,7 @@ func (b *broker) send(ctx context.Context, msgs []messaging.Message, publish fun
 		about = append(about, attribute.String("error.type", fmt.Sprintf("%T", err)))
 		span.SetStatus(codes.Error, err.Error())
 	}
-	b.took.Record(ctx, time.Since(began).Seconds(), metric.WithAttributes(about...))
+	s.took.Record(ctx, time.Since(began).Seconds(), metric.WithAttributes(about...))
 	return err
 }
 
@@ -122,16 +145,17 @@ func (t Telemetry) Process() messaging.Middleware {
 	return func(next messaging.Handler) messaging.Handler {
 		return func(ctx context.Context, m messaging.Message) error {
 			began := time.Now()
-			about := t.attributes("process", m.Topic)
+			about := t.attributes("process", m.Topic, marks.JobType(ctx))
 			if group := messaging.ConsumerGroup(ctx); group != "" {
 				about = append(about, attribute.String("messaging.consumer.group.name", group))
 			}
+			id := cmp.Or(messaging.JobID(ctx), m.ID)
 			from := trace.SpanContextFromContext(w3c.Extract(ctx, carrierOf(&m)))
 			if t.ContinueTrace && from.IsValid() {
 				ctx = trace.ContextWithRemoteSpanContext(ctx, from)
 			}
 			ctx, span := tracer.Start(ctx, "process "+m.Topic, trace.WithSpanKind(trace.SpanKindConsumer), trace.WithLinks(trace.Link{SpanContext: from}),
-				trace.WithAttributes(append(about, attribute.String("messaging.message.id", m.ID), attribute.Int("messaging.message.attempt", m.Attempt))...))
+				trace.WithAttributes(append(about, attribute.String("messaging.message.id", id), attribute.Int("messaging.message.attempt", m.Attempt))...))
 			defer span.End()
 			lag.Record(ctx, began.Sub(m.Time).Seconds(), metric.WithAttributes(about...))
 			err := next(ctx, m)

@@ -12,7 +12,9 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/jobs"
 	"github.com/millrace-io/millrace/messaging/memory"
+	"github.com/millrace-io/millrace/messaging/millracetest"
 	"github.com/millrace-io/millrace/messaging/telemetry"
 )
 
@@ -92,6 +94,33 @@ func TestMetricsNameTheConsumerGroup(t *testing.T) {
 	for _, name := range []string{"messaging.process.duration", "messaging.process.lag"} {
 		if got, _ := all[name].attributes.Value("messaging.consumer.group.name"); got.AsString() != "crew" {
 			t.Errorf("%s names the group %q", name, got.AsString())
+		}
+	}
+}
+
+func TestTypedJobHasItsTypeAndContinuesTheTraceOfItsAdd(t *testing.T) {
+	all := map[string]*histogram{}
+	measured := telemetry.Telemetry{Meter: recorder{meter: meter{histograms: all}}, ContinueTrace: true}
+	queue := must.Get(jobs.Open(millracetest.Run(t).URL(), "jobs"))(t)
+	defer queue.Close()
+	queue.SetMiddleware(measured.Add())
+	mail := jobs.Type[string, jobs.None]{Name: "mail"}
+	request := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{7}, SpanID: trace.SpanID{7}})
+	must.Get(mail.Add(trace.ContextWithSpanContext(t.Context(), request), queue, "eve"))(t)
+
+	ctx, stop := context.WithCancel(t.Context())
+	worker := jobs.Worker(queue, mail.Handle(func(ctx context.Context, _ string) (jobs.None, error) {
+		if got := trace.SpanContextFromContext(ctx).TraceID(); got != request.TraceID() {
+			t.Errorf("the handler's trace is %s", got)
+		}
+		stop()
+		return jobs.None{}, nil
+	}))
+	worker.Middleware = []messaging.Middleware{measured.Process()}
+	must.OK(t, worker.Run(ctx))
+	for _, name := range []string{"messaging.client.operation.duration", "messaging.process.duration", "messaging.process.lag"} {
+		if got, _ := all[name].attributes.Value("messaging.job.type"); got.AsString() != "mail" {
+			t.Errorf("%s has the type %q", name, got.AsString())
 		}
 	}
 }
