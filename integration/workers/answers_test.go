@@ -26,12 +26,13 @@ var answerScenarios = []scenario{
 	{name: "lists show the message of an error", run: errorMessage},
 	{name: "own failure needs no isolation", run: ownFailure},
 	{name: "limits of the operator are kept", run: operatorLimits},
+	{name: "result without a history", run: resultWithoutHistory, packagesOnly: true},
 }
 
 // withGroup sets up the queue as an operator would.
 func (q *queue) withGroup(options ...any) *queue {
-	q.do("XGROUP", "CREATE", q.settings.Stream, group, 0, "MKSTREAM")
-	q.do(append([]any{"XQ.SET", q.settings.Stream, "GROUP", group, "ACKWAIT", neverMs}, options...)...)
+	q.do("XGROUP", "CREATE", q.settings.Stream, q.settings.Group, 0, "MKSTREAM")
+	q.do(append([]any{"XQ.SET", q.settings.Stream, "GROUP", q.settings.Group, "ACKWAIT", neverMs}, options...)...)
 	return q
 }
 
@@ -153,11 +154,19 @@ func operatorHistory(q *queue) {
 	w := q.start()
 	q.awaitDone(2)
 	w.stop()
-	q.wantCalls("job", id, "done")
+	q.wantCalls("job", id, "done, result dropped", "result", id, "!dropped")
 	q.awaitJob(id, "result", nil)
 	if n := strings.Count(q.output(), "stores no results"); n != 1 {
 		q.t.Errorf("the worker has explained itself %d times", n)
 	}
+}
+
+func resultWithoutHistory(q *queue) {
+	id := q.add("a", "result", "text", "lost")
+	q.start()
+	q.awaitDone(1)
+	logIn(q, "producer")
+	q.wantCalls("result", id, "!no history")
 }
 
 func reports(q *queue) {
@@ -172,7 +181,7 @@ func reports(q *queue) {
 	q.awaitJob(silent, "state", "done")
 	q.awaitJob(silent, "result-dropped", nil)
 	if q.driver.isPackage() {
-		q.wantCalls("job", large, "done, result dropped", "job", small, "done")
+		q.wantCalls("job", large, "done, result dropped", "job", small, "done", "result", large, "!dropped")
 	}
 	q.finish("a")
 	q.awaitDone(4)

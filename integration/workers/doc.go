@@ -39,6 +39,7 @@
 //	crash         kills the worker with SIGKILL, after the delay in the field "ms", if any
 //	sleep         returns after the delay in the field "ms"
 //	cause         fails with the text "boom", caused by an error with the text "root cause"
+//	odd-error     fails with a value that cannot be printed, or that would end the process
 //	progress      reports the progress "half", and continues like wait
 //	successor     adds a delayed job named "successor", whose ID is the field "n"
 //	result        returns the field "text", repeated as often as the field "times" says, or once
@@ -48,7 +49,7 @@
 // call, and prints after "OK":
 //
 //	job      the state of the job "id", followed by ", result dropped" if so
-//	result   its result, or "!" and the state in which it has failed
+//	result   its result, or "!" and "dropped", "no history" or the state in which it has failed
 //	results  how many of "count" concurrent waits, for the schedules numbered from 0, have failed
 //	abort    true if it has been cancelled, or false
 //	counts   the numbers of waiting, running and scheduled jobs
@@ -56,12 +57,14 @@
 //	burst    how many of "count" concurrent calls have succeeded, have an unknown outcome, and have failed
 //
 // With the setting "typed", both modes use typed jobs. The op "typed-add" adds one, and "typed-result" prints
-// its result as JSON, or "!" and either "dropped" or the state in which it has failed. A worker has these types:
+// its result as JSON, or fails like "result". A worker has these types:
 //
 //	echo       returns its data
 //	increment  returns its data, an integer, plus 1
 //	countdown  unless its data is 0, adds a job with 1 less, the ID "countdown", and a delay that may have passed
 //	step       runs its data like the fields of a plain job
+//	strict     like step, but with 2 attempts; only this type has the setting timeoutMs
+//	native     returns bytes, a time and a large integer, in the types of its language
 //
 // With telemetry, both modes print "SPAN <send or process> <trace ID>" for each span.
 package workers

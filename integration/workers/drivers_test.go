@@ -61,7 +61,9 @@ type settings struct {
 	RetentionMaxAgeMs int    `json:"retentionMaxAgeMs,omitempty"`
 	Telemetry         bool   `json:"telemetry,omitempty"`
 	Typed             bool   `json:"typed,omitempty"`
-	Reports           bool   `json:"-"` // millrace consume reports progress and results, as the packages always do
+	Parses            bool   `json:"parses,omitempty"` // with Typed, a package runs a plain Worker that parses the jobs
+	Filter            string `json:"filter,omitempty"` // a pattern for the field customer, "keep" or "unset"
+	Reports           bool   `json:"-"`                // millrace consume reports progress and results, as the packages always do
 }
 
 type sentinel struct {

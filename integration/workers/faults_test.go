@@ -24,6 +24,7 @@ var faultScenarios = []scenario{
 	{name: "adds without replies", run: addsWithoutReplies, packagesOnly: true},
 	{name: "cause of an error", run: causeOfError},
 	{name: "new group removes idle consumers", run: removesIdleConsumers},
+	{name: "odd error fails only its job", run: oddError, packagesOnly: true},
 }
 
 func crashAmongGoodJobs(q *queue, attempts int, logIn func(*queue)) {
@@ -183,6 +184,18 @@ func causeOfError(q *queue) {
 	}
 }
 
+func oddError(q *queue) {
+	q.settings.MaxAttempts = 2
+	q.add("a", "odd-error")
+	w := q.start()
+	q.awaitDone(0)
+	q.wantEvents("a", "START a 1", "START a 2")
+	q.wantDeadLetter(map[string]string{"n": "a"})
+	q.add("b", "ok")
+	q.awaitDone(1)
+	w.stop()
+}
+
 func removesIdleConsumers(q *queue) {
 	run := func() string {
 		w := q.start()
@@ -197,6 +210,10 @@ func removesIdleConsumers(q *queue) {
 	}
 	q.settings.Group = "existing"
 	q.do("XGROUP", "CREATE", q.settings.Stream, q.settings.Group, 0)
+	if q.driver.isGo() { // it gives its defaults to any group that has delivered nothing
+		q.do("XREADGROUP", "GROUP", q.settings.Group, "earlier", "NOACK", "STREAMS", q.settings.Stream, ">")
+		q.add("b", "ok")
+	}
 	if got := run(); strings.Contains(got, "CONSUMERIDLE") {
 		q.t.Errorf("the operator's group has a setting that nobody has named: %s", got)
 	}

@@ -99,6 +99,15 @@ func workInGo(b *millrace.Broker, s settings) error {
 		Retry: messaging.Retry{Attempts: cmp.Or(s.MaxAttempts, -1)},
 		Rules: messaging.Rules{Batch: s.Batch, Exclusive: s.Exclusive},
 	}
+	switch s.Filter {
+	case "":
+	case "keep":
+		c.Rules.KeepFilter = true
+	case "unset":
+		c.Rules.Unset = []string{"FILTER"}
+	default:
+		c.Rules.Filter = map[string][]string{"customer": {s.Filter}}
+	}
 	if s.BackoffMs != nil {
 		c.Retry.Min, c.Retry.Max = millis(s.BackoffMs[0]), millis(s.BackoffMs[1])
 	}
@@ -150,6 +159,8 @@ func (j goJob) run(ctx context.Context, attempt int) error {
 		}
 	case "permanent":
 		return messaging.Permanent(boom)
+	case "odd-error":
+		return (*os.PathError)(nil)
 	case "cause":
 		return fmt.Errorf("boom: %w", errors.New("root cause"))
 	case "result":
@@ -194,8 +205,8 @@ func (p goProducer) call(ctx context.Context, r request) (any, error) {
 		return p.countFailedWaits(ctx, r.Count), nil
 	case "result":
 		result, err := p.Result(ctx, r.ID)
-		if failed, is := errors.AsType[*messaging.JobError](err); is {
-			return "!" + failed.Job.State, nil
+		if end := describeEnd(err); end != "" {
+			return end, nil
 		}
 		return string(result), err
 	case "abort":
@@ -219,6 +230,20 @@ func (p goProducer) call(ctx context.Context, r request) (any, error) {
 	}
 	name := cmp.Or(r.ID, rand.Text())
 	return name, p.producer.Schedule(ctx, name, when, m)
+}
+
+// describeEnd returns what a driver prints for a job without a result, or nothing for another error.
+func describeEnd(err error) string {
+	failed, hasFailed := errors.AsType[*messaging.JobError](err)
+	switch {
+	case errors.Is(err, messaging.ErrResultDropped):
+		return "!dropped"
+	case errors.Is(err, messaging.ErrNoHistory):
+		return "!no history"
+	case hasFailed:
+		return "!" + string(failed.Job.State)
+	}
+	return ""
 }
 
 // message has the fields in its value for the handler, and in its headers for the server.

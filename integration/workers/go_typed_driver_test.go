@@ -3,9 +3,9 @@ package workers
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"math/big"
 	"strings"
+	"time"
 
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/jobs"
@@ -24,7 +24,12 @@ func typedQueue(b *millrace.Broker, s settings) *jobs.Queue {
 }
 
 func typedWorker(b *millrace.Broker, s settings) *jobs.Runner {
-	retry := messaging.Retry{Attempts: s.MaxAttempts, Min: millis(s.BackoffMs[0]), Max: millis(s.BackoffMs[1])}
+	retry := messaging.Retry{Attempts: s.MaxAttempts}
+	if s.BackoffMs != nil {
+		retry.Min, retry.Max = millis(s.BackoffMs[0]), millis(s.BackoffMs[1])
+	}
+	twice := retry
+	twice.Attempts = 2
 	queue, countdown := typedQueue(b, s), jobs.Type[int, int]{Name: "countdown", Retry: retry}
 	w := jobs.Worker(queue,
 		countdown.Handle(func(ctx context.Context, n int) (_ int, err error) {
@@ -35,6 +40,8 @@ func typedWorker(b *millrace.Broker, s settings) *jobs.Runner {
 		}),
 		anyJob{Name: "echo", Retry: retry}.Handle(echo),
 		jobs.Type[*big.Int, *big.Int]{Name: "increment", Retry: retry}.Handle(increment),
+		jobs.Type[any, nativeValues]{Name: "native", Retry: retry}.Handle(native),
+		jobs.Type[goJob, *string]{Name: "strict", Retry: twice, Timeout: millis(s.TimeoutMs)}.Handle(step),
 		jobs.Type[goJob, *string]{Name: "step", Retry: retry}.Handle(step))
 	w.Concurrency = max(s.Concurrency, 1)
 	w.Lease, w.Drain, w.History = millis(s.AckWaitMs), millis(s.DrainMs), millis(s.HistoryMs)
@@ -44,6 +51,16 @@ func typedWorker(b *millrace.Broker, s settings) *jobs.Runner {
 func echo(_ context.Context, data json.RawMessage) (json.RawMessage, error) { return data, nil }
 
 func increment(_ context.Context, n *big.Int) (*big.Int, error) { return n.Add(n, big.NewInt(1)), nil }
+
+type nativeValues struct {
+	Bytes  []byte    `json:"bytes"`
+	Time   time.Time `json:"time"`
+	Number int64     `json:"number"`
+}
+
+func native(context.Context, any) (nativeValues, error) {
+	return nativeValues{[]byte{0, 251, 255}, time.Date(2030, 1, 2, 3, 4, 5, 678e6, time.UTC), 1<<53 + 1}, nil
+}
 
 func step(ctx context.Context, j goJob) (*string, error) {
 	m := messaging.Message{Attempt: jobs.Current(ctx).Attempt}
@@ -63,11 +80,8 @@ func (p typedProducer) call(ctx context.Context, r request) (any, error) {
 		return kind.Add(ctx, p.queue, json.RawMessage(r.Data), o)
 	}
 	result, err := kind.Result(ctx, p.queue, r.ID)
-	if failed, is := errors.AsType[*messaging.JobError](err); is {
-		return "!" + failed.Job.State, nil
-	}
-	if errors.Is(err, jobs.ErrResultDropped) {
-		return "!dropped", nil
+	if end := describeEnd(err); end != "" {
+		return end, nil
 	}
 	if result == nil {
 		return "null", err

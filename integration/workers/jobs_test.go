@@ -45,7 +45,7 @@ func (q *queue) wantCalls(calls ...string) {
 func (q *queue) awaitJob(id, field string, want any) {
 	q.t.Helper()
 	q.await(func() error {
-		if j := pairs(q.do("XQ.JOB", q.settings.Stream, group, id)); j[field] != want {
+		if j := pairs(q.do("XQ.JOB", q.settings.Stream, q.settings.Group, id)); j[field] != want {
 			return fmt.Errorf("%s is not %v: %.500v", field, want, fmt.Sprint(j))
 		}
 		return nil

@@ -80,13 +80,15 @@ func (l *link) serve(conn net.Conn, addr string) {
 	var muted atomic.Bool
 	go l.copyReplies(conn, server, &muted)
 	node, in := l.node.Load(), bufio.NewReader(conn)
+	var inTransaction, timedOut bool
 	for {
 		command, err := resptest.Read(in)
 		if err != nil {
 			return
 		}
 		encoded := command.Append(nil)
-		if name := strings.ToUpper(command.Word(0)); name != "INFO" && name != "CLIENT" {
+		name := strings.ToUpper(command.Word(0))
+		if name != "INFO" && name != "CLIENT" {
 			l.commands.Add(1)
 		}
 		if l.info != nil && strings.EqualFold(command.Word(0), "INFO") {
@@ -95,7 +97,9 @@ func (l *link) serve(conn net.Conn, addr string) {
 		if node != l.node.Load() {
 			encoded = failWith("CLUSTERDOWN no quorum")
 		}
-		if l.timesOut(strings.ToUpper(command.Word(0))) {
+		// A node loads cold entries before it runs a transaction, so no later command of one succeeds.
+		inTransaction = (inTransaction || name == "MULTI") && name != "EXEC"
+		if timedOut = (timedOut && inTransaction) || l.timesOut(name); timedOut {
 			encoded = failWith("TRYAGAIN cannot read cold entries: the disk does not respond")
 		}
 		if strings.EqualFold(command.Word(0), "XQ.JOB") {

@@ -32,6 +32,7 @@ var (
 type queue struct {
 	*client
 	driver   driver
+	kind     string
 	settings settings // for the next worker or producer
 	dir      string   // has the workers' output, and the files that jobs wait for
 	workers  []*worker
@@ -39,7 +40,7 @@ type queue struct {
 
 // newQueue names a queue on the server at addr. A topic is created, with the KEY customer.
 func newQueue(t *testing.T, d driver, kind, addr string) *queue {
-	q := &queue{client: dial(t, addr), driver: d, dir: t.TempDir()}
+	q := &queue{client: dial(t, addr), driver: d, kind: kind, dir: t.TempDir()}
 	q.settings = settings{
 		URL:       "redis://" + addr,
 		Stream:    fmt.Sprint("jobs", queueCount.Add(1)),

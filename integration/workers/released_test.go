@@ -21,31 +21,34 @@ func TestProgramsOfReleasesTypeCheck(t *testing.T) {
 	t.Parallel()
 	track(t, releasedPrograms, releasedPrograms+"/*/*")
 	for _, release := range must.Get(os.ReadDir(releasedPrograms))(t) {
-		t.Run(release.Name()+"/node", func(t *testing.T) { checkTypeScript(t, release.Name(), nodePackage) })
-		t.Run(release.Name()+"/python", func(t *testing.T) { checkPython(t, release.Name(), pythonPackage) })
+		dir := filepath.Join(releasedPrograms, release.Name())
+		t.Run(release.Name()+"/node", func(t *testing.T) { compileTypeScript(t, dir, nodePackage) })
+		t.Run(release.Name()+"/python", func(t *testing.T) { checkPython(t, dir, pythonPackage) })
 	}
 }
 
-// checkTypeScript compiles a release's program against a built package, which it imports by name.
-func checkTypeScript(t *testing.T, release, pkg string) {
+// compileTypeScript compiles a directory's program against a built package, which it imports by name.
+// It returns the path of the output.
+func compileTypeScript(t *testing.T, source, pkg string) string {
 	nodeDriver(t)
 	dir, modules := t.TempDir(), absolute(t, nodePackage+"/node_modules")
-	must.OK(t, os.CopyFS(dir, os.DirFS(filepath.Join(releasedPrograms, release))))
+	must.OK(t, os.CopyFS(dir, os.DirFS(source)))
 	must.OK(t, os.Mkdir(dir+"/node_modules", 0o700))
 	must.OK(t, os.Symlink(absolute(t, pkg), dir+"/node_modules/millrace"))
 	must.OK(t, os.Symlink(modules+"/@types", dir+"/node_modules/@types"))
-	mustRun(t, dir, modules+"/.bin/tsc", "--ignoreConfig", "--noEmit", "--strict", "--noImplicitOverride", "--skipLibCheck",
+	mustRun(t, dir, modules+"/.bin/tsc", "--ignoreConfig", "--strict", "--noImplicitOverride", "--skipLibCheck",
 		"--target", "es2023", "--lib", "es2023", "--module", "nodenext", "--types", "node", "program.ts")
+	return dir + "/program.js"
 }
 
-// checkPython type-checks a release's program against the sources of a package.
-func checkPython(t *testing.T, release, pkg string) {
+// checkPython type-checks a directory's program against the sources of a package.
+func checkPython(t *testing.T, dir, pkg string) {
 	pythonWithSources(t)
 	mypy, err := exec.LookPath(suite.CacheDir() + "/python-tools/bin/mypy")
 	if err != nil {
 		suite.Missing(t, "needs mypy, which clients/install installs")
 	}
-	mustRun(t, filepath.Join(releasedPrograms, release), "env", "MYPYPATH="+absolute(t, pkg+"/src"),
+	mustRun(t, dir, "env", "MYPYPATH="+absolute(t, pkg+"/src"),
 		mypy, "--strict", "--follow-imports", "silent", "--cache-dir", t.TempDir(), "program.py")
 }
 
@@ -67,8 +70,8 @@ func TestProgramsOfTheLastReleaseFitThatRelease(t *testing.T) {
 	var release struct{ Version string }
 	must.OK(t, json.Unmarshal(must.Get(os.ReadFile(clients+"/node/package.json"))(t), &release))
 	mustRun(t, clients+"/node", "npm", "run", "build")
-	checkTypeScript(t, release.Version, clients+"/node")
-	checkPython(t, release.Version, clients+"/python")
+	compileTypeScript(t, filepath.Join(releasedPrograms, release.Version), clients+"/node")
+	checkPython(t, filepath.Join(releasedPrograms, release.Version), clients+"/python")
 }
 
 // launcher takes the place of a release's main package, and becomes another binary.
@@ -110,11 +113,19 @@ var announcedBreaks = []struct{ file, test, reason string }{
 	{"python/tests/test_typed.py", "test_unique_needs_a_current_server", needsLevel8},
 	{"node/test/link.test.mjs", "${name} does not affect the next connection", sendsInfo},
 	{"python/tests/test_connections.py", "test_deadline_includes_the_wait_for_a_connection", sendsInfo},
+	{"node/test/jobs.test.mjs", "any return value finishes the job in one attempt", droppedResult},
+	{"python/tests/test_jobs.py", "test_unfit_results_are_dropped_and_the_others_kept", droppedResult},
+	{"../integration/workers/answers_test.go", "only the operator has set a history", droppedResult},
+	{"node/test/jobs.test.mjs", "errors keep their meaning when ${name} in a thread", needsHistory},
+	{"node/test/isolation.test.mjs", "a suspect starts beside an endless handler, and can wait for another worker", needsHistory},
+	{"python/tests/test_typed.py", "test_invalid_arguments_change_nothing", "typed data can have bytes"},
 }
 
 const (
-	needsLevel8 = "the packages need level 8"
-	sendsInfo   = "the packages first send INFO, which the test's mock does not expect"
+	needsLevel8   = "the packages need level 8"
+	droppedResult = "a result that was not stored is reported as dropped, and is an error of result"
+	needsHistory  = "result fails at once on a queue without a history"
+	sendsInfo     = "the packages first send INFO, which the test's mock does not expect"
 )
 
 // skipAnnouncedBreaks disables those tests in the release's directory clients.
@@ -126,6 +137,9 @@ func skipAnnouncedBreaks(t *testing.T, clients string) {
 		}
 		if filepath.Ext(b.file) == ".py" {
 			enabled, disabled = "def "+b.test+"(", "def skipped_"+b.test+"("
+		}
+		if filepath.Ext(b.file) == ".go" { // a row in a table of scenarios
+			enabled, disabled = `{name: "`+b.test+`",`, "//"
 		}
 		path := filepath.Join(clients, b.file)
 		source := string(must.Get(os.ReadFile(path))(t))

@@ -41,7 +41,7 @@ var scenarios = []scenario{
 	{name: "second signal ends the drain", run: secondSignal, notInGo: "the program handles signals"},
 	{name: "SIGTERM leaves a stubborn job", run: drainLeavesStubbornJob, packagesOnly: true},
 	{name: "worker is killed", run: killedWorker},
-	{name: "settings of the operator are kept", run: operatorSettings, notInGo: "it turns off the rules that it does not name"},
+	{name: "settings of the operator are kept", run: operatorSettings},
 	{name: "documented rights", run: documentedRights, quick: true},
 	{name: "rejected acknowledgment uses up the attempt", run: rejectedAck, packagesOnly: true, notInGo: "it needs whole ACL categories"},
 	{name: "denied dead-letter queue is named", run: deniedDeadLetters, packagesOnly: true, notInGo: "it needs whole ACL categories"},
@@ -58,7 +58,8 @@ const failovers = 4 // the last of the scenarios above
 func TestWorkerScenarios(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "the workers are other processes")
 	t.Parallel()
-	runScenarios(t, append(drivers, goLibrary), slices.Concat(scenarios, faultScenarios, jobScenarios, answerScenarios, serverScenarios))
+	runScenarios(t, append(drivers, goLibrary), slices.Concat(scenarios, faultScenarios, jobScenarios, answerScenarios, serverScenarios,
+		typedWorkerScenarios, groupScenarios))
 }
 
 func runScenarios(t *testing.T, drivers []driver, scenarios []scenario) {

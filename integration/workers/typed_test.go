@@ -26,6 +26,10 @@ type typedScenario struct {
 
 var typedScenarios = []typedScenario{
 	{name: "data and results", run: typedData},
+	{name: "data and results of a plain worker", run: func(q *queue, producer driver) {
+		q.settings.Parses = true
+		typedData(q, producer)
+	}},
 	{name: "keys in order", run: typedKeys},
 	{name: "priorities", run: typedPriorities, streamOnly: true},
 	{name: "keys before the first worker", run: typedEarlyKeys},
@@ -59,7 +63,7 @@ func TestTypedJobsAcrossLanguages(t *testing.T) {
 						producer.program(t) // skips without its tools
 						worker.program(t)
 						t.Parallel()
-						s.run(newTypedQueue(t, worker, kind, addr), producer)
+						s.run(newQueue(t, worker, kind, addr).typed(), producer)
 					})
 				}
 			}
@@ -74,12 +78,11 @@ func (s typedScenario) kinds() []string {
 	return kinds
 }
 
-// newTypedQueue returns an ordered queue. The KEY of a topic is customer, which producers must fill.
-func newTypedQueue(t *testing.T, worker driver, kind, addr string) *queue {
-	q := newQueue(t, worker, kind, addr)
+// typed prepares an ordered queue of typed jobs. The KEY of a topic is customer, which producers must fill.
+func (q *queue) typed() *queue {
 	q.settings.Typed, q.settings.Group = true, jobs.Group
 	q.settings.HistoryMs, q.settings.MaxAttempts = neverMs, 2
-	q.settings.OrderBy = map[string]string{"stream": "key", "topic": "customer"}[kind]
+	q.settings.OrderBy = map[string]string{"stream": "key", "topic": "customer"}[q.kind]
 	return q
 }
 
@@ -133,6 +136,7 @@ func typedData(q *queue, producer driver) {
 	expect(typedAdd("increment", `41`), `42`)
 	expect(typedAdd("increment", `9007199254740993`), `9007199254740994`)
 	expect(typedAdd("increment", `18446744073709551616`), `18446744073709551617`)
+	expect(typedAdd("step", `{"n":"html","do":"result","text":"<b>","times":"10000"}`), `"`+strings.Repeat("<b>", 10_000)+`"`)
 	expect(q.step("none", "ok"), `null`)
 	expect(q.step("failure", "permanent"), "!dead")
 	expect(typedAdd("step", `{"n":"large","do":"result","text":"x","times":"70000"}`), "!dropped")
@@ -183,8 +187,8 @@ func typedPriorities(q *queue, producer driver) {
 	}
 }
 
-// wantRefusal starts a package's worker without an order or priorities. It must run no job, and end with an
-// error that names an option. Go's worker sets the order itself.
+// wantRefusal starts a package's plain worker without an order or priorities. It must run no job, and end
+// with an error that names an option. A typed worker sets the order itself.
 func (q *queue) wantRefusal(fairBy, option string) {
 	q.t.Helper()
 	if q.driver.isGo() {
@@ -192,7 +196,7 @@ func (q *queue) wantRefusal(fairBy, option string) {
 	}
 	s := q.settings
 	s.OrderBy, s.PriorityBy, s.FairBy = "", "", fairBy
-	s.PerShard = fairBy != ""
+	s.Parses, s.PerShard = true, fairBy != ""
 	w := q.startCommand(q.driver.command(q.t, "work", s))
 	waittest.NoError(q.t, func() error {
 		q.wantEvents("")
@@ -247,7 +251,7 @@ func typedMixedBacklog(q *queue, _ driver) {
 func typedOperatorsOrder(q *queue, _ driver) {
 	orderBy := q.settings.OrderBy
 	if !q.driver.isGo() {
-		q.settings.OrderBy = ""
+		q.settings.Parses, q.settings.OrderBy = true, ""
 	}
 	q.start()
 	q.awaitCounts(counts{"consumers": 1})

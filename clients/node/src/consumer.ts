@@ -4,10 +4,11 @@ import { hostname } from 'node:os'
 import { clearInterval, setInterval } from 'node:timers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Connection, type ConnectionOptions, TIMEOUT } from './connection.js'
-import { codeOf, isFatal, mayHaveRun, needsReconnect, retryOf, retryPause } from './errors.js'
+import { codeOf, isFatal, mayHaveRun, needsReconnect, retryPause } from './errors.js'
 import { encodeLimited } from './fields.js'
 import type { Group } from './group.js'
 import { type Entry, type Job, Lease } from './job.js'
+import { AttemptsUsedUp, lastAttempt, nackOf, type Policy } from './policy.js'
 import { type Command, ErrorReply } from './resp.js'
 import { parseStatus } from './status.js'
 import { now, pause } from './time.js'
@@ -19,8 +20,8 @@ const MAX_READ_SIZE = 1 << 20
 const MAX_RESULT = 64 << 10
 const PROGRESS_INTERVAL = 100
 const MAX_FAILED = 10_000
-/** How long XQ.JOB is not sent after the server has rejected it, in milliseconds. */
-const LOOKUP_PAUSE = 300_000
+/** How long an optional command is not sent after the server has denied it, in milliseconds. */
+const DENIED_PAUSE = 300_000
 /** The server's errors for an attempt whose worker has reported nothing. */
 const UNREPORTED = /^(timed out: not acknowledged|abandoned:)/
 
@@ -45,6 +46,7 @@ export class Consumer {
   /** The attempts that this worker has failed, oldest first, of jobs that have one attempt left. */
   readonly #failed = new Map<string, number>()
   readonly #group: Group
+  readonly #policyOf: (job: Job) => Policy
   readonly #report: (error: unknown) => void
   readonly #warn: Warn
   readonly #reads: Connection
@@ -52,18 +54,21 @@ export class Consumer {
   readonly #heartbeats: Connection
   readonly #settings: Connection // XQ.INFO on a topic can wait for a partition; heartbeats must not
   readonly #closed = new AbortController()
+  /** The jobs for the next acknowledgment, by whether their results were dropped. */
+  readonly #acks = new Map<boolean, { leases: Lease[], stored: Promise<void> }>()
   #turn: Promise<unknown> = Promise.resolve() // the end of the line for invariant 3
-  #acks?: { leases: Lease[], stored: Promise<void> }
   #recoverAt = Infinity // when to look for the jobs of a lost reply
   #timer?: NodeJS.Timeout
   #lookUpAt = 0
+  #markDroppedAt = 0
   #touching = false
   #touchingArrivals = false
   #refreshing = false
 
   /** `report` receives the errors of heartbeats and results. */
-  constructor(group: Group, options: ConnectionOptions, report: (error: unknown) => void, warn: Warn) {
+  constructor(group: Group, policyOf: (job: Job) => Policy, options: ConnectionOptions, report: (error: unknown) => void, warn: Warn) {
     this.#group = group
+    this.#policyOf = policyOf
     this.#warn = warn
     this.#report = error => {
       if (!this.#closed.signal.aborted) {
@@ -104,71 +109,66 @@ export class Consumer {
 
   /** Returns the jobs in their last attempt whose previous attempt may have ended in a crash. */
   async suspects(leases: Lease[]): Promise<Lease[]> {
-    const { maxAttempts } = this.#group
-    const last = leases.filter(({ job }) => (
-      maxAttempts >= 2 && job.attempt >= maxAttempts && this.#failed.get(job.id) !== job.attempt - 1
-    ))
+    const last = leases.filter(({ job, policy }) => {
+      const limit = lastAttempt(policy, this.#group.maxAttempts)
+      return limit >= 2 && job.attempt >= limit && this.#failed.get(job.id) !== job.attempt - 1
+    })
     if (last.length === 0 || now() < this.#lookUpAt) {
       return last
     }
-    const reported = await Promise.all(last.map(lease => this.#followsReportedFailure(lease)))
-    return last.filter((_, i) => !reported[i])
+    const errors = await Promise.all(last.map(lease => this.#reportedError(lease, this.#reads)))
+    return last.filter((_, i) => errors[i] === undefined)
   }
 
-  /** Acknowledges a job with its result, or without it if the result cannot be stored. */
+  /** Acknowledges a job with its result, or marks the result as dropped if it cannot be stored. */
   ackWith(lease: Lease, value: unknown): Promise<void> {
     const { stream, name } = this.#group
-    const warn = (error: unknown) => this.#warn(`job ${lease.job.id} is acknowledged without its result`, error)
-    /** Returns false if the server rejects the command. */
-    const tryAck = async (words: Command, rejected?: (error: unknown) => void) => {
-      try {
-        await this.#send([lease], ids => ['XQ.ACK', stream, name, ...ids, ...words])
-        return true
-      } catch (error) {
-        if (needsReconnect(error)) {
-          throw error
-        }
-        rejected?.(error)
-        return false
-      }
-    }
-    let result: string | Buffer | undefined
+    const warn = (error: unknown) => this.#warn(`${lease.name} is acknowledged without its result`, error)
+    let result: string | Buffer
     try {
       result = encodeLimited('the result', value, MAX_RESULT)
     } catch (error) {
       warn(error)
+      return this.ack(lease, true)
     }
     return this.#store([lease], async () => {
-      const stored = result !== undefined && await tryAck([result], warn)
-      if (!stored && !await tryAck(['', 'DROPPED'])) {
-        await this.#send([lease], ids => ['XACK', stream, name, ...ids])
+      try {
+        await this.#send([lease], ids => ['XQ.ACK', stream, name, ...ids, result])
+      } catch (error) {
+        if (needsReconnect(error)) {
+          throw error
+        }
+        warn(error)
+        await this.#sendAcks([lease], true)
       }
     })
   }
 
-  /** Acknowledges a job, in one XACK with all that end in the same turn of the event loop. */
-  ack(lease: Lease): Promise<void> {
-    if (!this.#acks) {
-      const { stream, name } = this.#group
+  /** Acknowledges a job, in one command with all that end in the same turn of the event loop. */
+  ack(lease: Lease, resultDropped: boolean): Promise<void> {
+    let batch = this.#acks.get(resultDropped)
+    if (!batch) {
       const leases: Lease[] = []
       const stored = nextTurn().then(() => {
-        this.#acks = undefined
-        return this.#store(leases, () => this.#send(leases, ids => ['XACK', stream, name, ...ids]))
+        this.#acks.delete(resultDropped)
+        return this.#store(leases, () => this.#sendAcks(leases, resultDropped))
       })
-      this.#acks = { leases, stored }
+      batch = { leases, stored }
+      this.#acks.set(resultDropped, batch)
     }
-    this.#acks.leases.push(lease)
-    return this.#acks.stored
+    batch.leases.push(lease)
+    return batch.stored
   }
 
-  fail(lease: Lease, thrown: unknown, text: string): Promise<void> {
-    const requested = retryOf(thrown)
-    const mode = requested === 'never' ? 'FATAL' : 'FAIL'
-    const delay = typeof requested === 'number' ? ['DELAY', String(requested)] : []
+  async fail(lease: Lease, thrown: unknown, text: string): Promise<void> {
+    const { mode, delay } = nackOf(thrown, lease.job.attempt, lease.policy, this.#group.maxAttempts)
     if (mode === 'FAIL') {
-      this.#rememberFailure(lease.job)
+      this.#rememberFailure(lease)
+    } else if (lease.policy.maxAttempts === 0 && thrown instanceof AttemptsUsedUp) { // the dead letter keeps the real error
+      text = await this.#reportedError(lease, this.#results) ?? text
     }
-    const send = () => this.#send([lease], ids => [...this.#nack(mode, ids), ...delay, 'ERROR', text])
+    const options = [...delay === undefined ? [] : ['DELAY', String(delay)], 'ERROR', text]
+    const send = () => this.#send([lease], ids => [...this.#nack(mode, ids), ...options])
     return this.#store([lease], retry => retry || this.#isOverdue(lease) ? this.#inTurn(send) : send())
   }
 
@@ -198,7 +198,7 @@ export class Consumer {
   }
 
   #hold(entry: Entry): Lease {
-    const lease = new Lease(entry, lease => void this.#sendProgress(lease))
+    const lease = new Lease(entry, this.#policyOf, lease => void this.#sendProgress(lease))
     if (this.#failed.get(lease.job.id) !== lease.job.attempt - 1) { // a redrive has restarted the attempts
       this.#failed.delete(lease.job.id)
     }
@@ -207,8 +207,23 @@ export class Consumer {
     return lease
   }
 
-  #rememberFailure({ id, attempt }: Job): void {
-    if (attempt + 1 === this.#group.maxAttempts) {
+  async #sendAcks(leases: Lease[], resultsDropped: boolean): Promise<void> {
+    const { stream, name } = this.#group
+    if (resultsDropped && now() >= this.#markDroppedAt) {
+      try {
+        return await this.#send(leases, ids => ['XQ.ACK', stream, name, ...ids.flatMap(id => [id, '']), 'DROPPED'])
+      } catch (error) {
+        if (needsReconnect(error)) {
+          throw error
+        }
+        this.#markDroppedAt = codeOf(error) === 'NOPERM' ? now() + DENIED_PAUSE : 0
+      }
+    }
+    await this.#send(leases, ids => ['XACK', stream, name, ...ids])
+  }
+
+  #rememberFailure({ job: { id, attempt }, policy }: Lease): void {
+    if (attempt + 1 === lastAttempt(policy, this.#group.maxAttempts)) {
       this.#failed.set(id, attempt)
     }
     for (const oldest of this.#failed.keys()) {
@@ -219,15 +234,16 @@ export class Consumer {
     }
   }
 
-  async #followsReportedFailure({ job }: Lease): Promise<boolean> {
+  /** Returns the error of the previous attempt, if its worker has reported one. */
+  async #reportedError({ job }: Lease, connection: Connection): Promise<string | undefined> {
     try {
-      const { error } = parseStatus(await this.#reads.send(['XQ.JOB', this.#group.stream, this.#group.name, job.id]))
-      return error !== null && !UNREPORTED.test(error)
+      const { error } = parseStatus(await connection.send(['XQ.JOB', this.#group.stream, this.#group.name, job.id]))
+      return error === null || UNREPORTED.test(error) ? undefined : error
     } catch (error) {
       if (error instanceof ErrorReply && isFatal(error)) {
-        this.#lookUpAt = now() + LOOKUP_PAUSE
+        this.#lookUpAt = now() + DENIED_PAUSE
       }
-      return false
+      return undefined
     }
   }
 
@@ -250,7 +266,7 @@ export class Consumer {
           sent = undefined
         } else {
           sent = lease.progress
-          this.#warn(`the progress of job ${lease.job.id} is not stored`, error)
+          this.#warn(`the progress of ${lease.name} is not stored`, error)
         }
         await pause(retryPause(failures++), signal)
       }

@@ -40,12 +40,9 @@ function encodeValue(what: string, value: unknown): string | Buffer {
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint') {
     return String(value)
   }
-  // Bytes are copied, so that a retry sends the same ones.
-  if (types.isUint8Array(value) || types.isDataView(value)) {
-    return Buffer.from(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
-  }
-  if (types.isAnyArrayBuffer(value)) {
-    return Buffer.from(new Uint8Array(value))
+  const bytes = copyBytes(value) // so that a retry sends the same ones
+  if (bytes) {
+    return bytes
   }
   let json: string | undefined
   try {
@@ -55,6 +52,14 @@ function encodeValue(what: string, value: unknown): string | Buffer {
   }
   check(json !== undefined, what, 'a string, bytes or a JSON value', value)
   return json
+}
+
+/** Returns the content of a Buffer or a similar value, and undefined for any other. */
+export function copyBytes(value: unknown): Buffer | undefined {
+  if (types.isUint8Array(value) || types.isDataView(value)) {
+    return Buffer.from(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
+  }
+  return types.isAnyArrayBuffer(value) ? Buffer.from(new Uint8Array(value)) : undefined
 }
 
 /** Rejects the objects whose content JSON omits, such as a Set or a Promise. */

@@ -1,12 +1,12 @@
 import type { Connection } from './connection.js'
 import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, textOf } from './errors.js'
+import { type GroupInfo, parseGroupInfo } from './group-info.js'
 import type { Job, Lease } from './job.js'
-import { type Command, field } from './resp.js'
-import { type GroupSettings, groupWords, limitsThatDeleteKeys, retentionWords } from './settings.js'
-import { parseSettings } from './status.js'
+import type { Command } from './resp.js'
+import { DEFAULT_CONSUMER_IDLE, type GroupSettings, groupWords, limitsThatDeleteKeys, retentionWords } from './settings.js'
+import type { TypedGroup } from './typed-group.js'
 
 const DEFAULT_ACK_WAIT = 30_000
-const DEFAULT_CONSUMER_IDLE = 3_600_000
 
 /** A group that does not exist. The server checks permissions and settings before it reports that. */
 const MISSING_GROUP = 'millrace-settings-check'
@@ -22,13 +22,17 @@ export class Group {
   #priorityBy?: string
   #keyField = 'key' // on a topic, its KEY
   #exclusive = false
+  #recheckLimit = false
   readonly #named: GroupSettings
-  readonly #words: string[]
+  readonly #typed?: TypedGroup
 
-  constructor(readonly stream: string, readonly name: string, named: GroupSettings) {
-    this.#words = groupWords(named)
-    retentionWords(named) // rejects invalid options at once
-    this.#named = { ...named, retention: named.retention && { ...named.retention } }
+  /** `typed` supplies the settings that a worker of typed jobs does not name. */
+  constructor(readonly stream: string, readonly name: string, named: GroupSettings, typed?: TypedGroup) {
+    groupWords(named, '') // rejects invalid options at once
+    retentionWords(named)
+    const options = Object.entries({ ...named, retention: named.retention && { ...named.retention } })
+    this.#named = Object.fromEntries(options.filter(([, value]) => value !== undefined))
+    this.#typed = typed
   }
 
   /** Whether all jobs are in one order. */
@@ -39,12 +43,15 @@ export class Group {
   /** Creates the group if necessary, and sends the settings that the program has named. */
   async setUp(connection: Connection): Promise<void> {
     try {
-      let info = await this.#info(connection).catch(ignoreMissing)
-      if (!info) {
-        await this.#create(connection)
-        info = await this.#info(connection)
+      let info = await this.#describe(connection)
+      if (!info.exists) {
+        await this.#create(connection, info)
+        info = await this.#describe(connection)
       }
-      const words = this.#changes(info.settings, info.used)
+      const words = this.#changes(info)
+      if (!this.#named.retention && this.#typed?.deletesFinished(info)) { // first, so that a crash cannot skip it
+        await this.#alter(connection, retentionWords({ retention: { maxLen: 0 } }))
+      }
       if (words.length > 0) {
         await this.#alter(connection, ['GROUP', this.name, ...words])
       }
@@ -53,6 +60,7 @@ export class Group {
         await this.#alterStream(connection, info.streamSettings)
       }
       await this.refresh(connection)
+      this.#recheckLimit = true
     } catch (error) {
       if (this.#created && isFatal(error)) { // a conflict with COMPACTBY is not checked in advance
         const left = `group "${this.name}" of "${this.stream}" was created without its settings`
@@ -63,8 +71,8 @@ export class Group {
   }
 
   /** Creates the group if the server accepts its settings, unless another client is first. */
-  async #create(connection: Connection): Promise<void> {
-    const words = this.#changes(new Map(), false)
+  async #create(connection: Connection, info: GroupInfo): Promise<void> {
+    const words = this.#changes(info)
     await this.#alter(connection, ['GROUP', MISSING_GROUP, ...words]).catch(ignoreMissing)
     try {
       await connection.send(['XGROUP', 'CREATE', this.stream, this.name, '0', 'MKSTREAM'])
@@ -103,40 +111,52 @@ export class Group {
     }
   }
 
-  /** Returns the words of XQ.ALTER for a group that has these settings. */
-  #changes(settings: Map<string, Buffer[]>, used: boolean): (string | Buffer)[] {
-    const { ackWait, maxAttempts, deadLetter, consumerIdle, exclusive } = this.#named
-    const words: (string | Buffer)[] = [...this.#words]
-    if (ackWait === undefined && !settings.has('ACKWAIT')) {
-      if (used) {
-        throw new Error(`group "${this.name}" of "${this.stream}" is in use as a plain consumer group; ` +
-          'set the option ackWait to turn it into a work queue, or choose another group')
-      }
-      words.push('ACKWAIT', String(DEFAULT_ACK_WAIT))
+  /** Returns the words of XQ.ALTER for the group. Throws if the worker must not join it. */
+  #changes(info: GroupInfo): (string | Buffer)[] {
+    const { settings, used } = info
+    const group = `group "${this.name}" of "${this.stream}"`
+    if (this.#named.ackWait === undefined && !settings.has('ACKWAIT') && used) {
+      throw new Error(`${group} is in use as a plain consumer group; ` +
+        'set the option ackWait to turn it into a work queue, or choose another group')
     }
+    if (this.#named.filter === undefined && settings.has('FILTER')) {
+      throw new Error(`${group} has a FILTER, which skips jobs; ` +
+        "set the option filter to its patterns, to 'keep', or to {} to remove it")
+    }
+    const defaults = {
+      ackWait: settings.has('ACKWAIT') ? undefined : DEFAULT_ACK_WAIT,
+      consumerIdle: this.#created && !settings.has('CONSUMERIDLE') ? DEFAULT_CONSUMER_IDLE : undefined,
+      ...this.#typed?.settingsFor(info),
+    }
+    return groupWords({ ...defaults, ...this.#named }, this.#deadLetter(info))
+  }
+
+  #deadLetter({ settings }: GroupInfo): string | Buffer {
+    const hasTag = /^[^{]*\{[^}]+\}/.test(this.stream)
+    return settings.get('DEADLETTER')?.[1] ?? (hasTag ? `${this.stream}.dead` : `{${this.stream}}.dead`)
+  }
+
+  /** A worker that has started at the same time may have stored its own lower limit. Later changes are the operator's. */
+  async #raiseLimitOnce(connection: Connection, info: GroupInfo): Promise<void> {
+    const maxAttempts = this.#recheckLimit ? this.#typed?.raisedLimit(info) : undefined
     if (maxAttempts !== undefined) {
-      const hasTag = /^[^{]*\{[^}]+\}/.test(this.stream)
-      const usual = hasTag ? `${this.stream}.dead` : `{${this.stream}}.dead`
-      words.push('DEADLETTER', String(maxAttempts), deadLetter ?? settings.get('DEADLETTER')?.[1] ?? usual)
+      await this.#alter(connection, ['GROUP', this.name, ...groupWords({ maxAttempts }, this.#deadLetter(info))])
+      this.maxAttempts = maxAttempts
     }
-    if (this.#created && consumerIdle === undefined && !settings.has('CONSUMERIDLE')) {
-      words.push('CONSUMERIDLE', String(DEFAULT_CONSUMER_IDLE))
-    }
-    if (exclusive !== undefined) {
-      words.push(...exclusive ? ['EXCLUSIVE'] : ['UNSET', 'EXCLUSIVE'])
-    }
-    return words
+    this.#recheckLimit = false
   }
 
   async refresh(connection: Connection): Promise<void> {
-    const { settings, keyField } = await this.#info(connection)
+    const info = parseGroupInfo(await connection.send(['XQ.INFO', this.stream, this.name]), this.name)
+    const { settings, keyField } = info
     this.ackWait = Number(settings.get('ACKWAIT')?.[0].toString() ?? this.ackWait)
     this.maxAttempts = Number(settings.get('DEADLETTER')?.[0].toString() ?? 0)
     this.hasHistory = settings.has('HISTORY')
     this.#orderBy = settings.get('ORDERBY')?.[0]
     this.#priorityBy = settings.get('PRIORITYBY')?.[0].toString()
-    this.#keyField = keyField
+    this.#keyField = keyField || 'key'
     this.#exclusive = settings.has('EXCLUSIVE')
+    await this.#raiseLimitOnce(connection, info)
   }
 
   /**
@@ -169,12 +189,8 @@ export class Group {
     return lanes.values()
   }
 
-  async #info(connection: Connection) {
-    const reply = await connection.send<unknown[]>(['XQ.INFO', this.stream, this.name])
-    const [group] = field(reply, 'groups') as unknown[][]
-    const settings = new Map(parseSettings(group))
-    const used = field(group, 'deliveries') !== 0 || field(group, 'pending') !== 0
-    const keyField = (field(reply, 'key') as Buffer | undefined)?.toString() || 'key'
-    return { settings, used, keyField, streamSettings: new Map(parseSettings(reply)) }
+  /** Unlike `refresh`, this sees the other groups too. */
+  async #describe(connection: Connection): Promise<GroupInfo> {
+    return parseGroupInfo(await connection.send<unknown[]>(['XQ.INFO', this.stream]).catch(ignoreMissing) ?? [], this.name)
   }
 }

@@ -1,4 +1,5 @@
 import { encodeLimited } from './fields.js'
+import type { Policy } from './policy.js'
 import { pairs } from './resp.js'
 import { now } from './time.js'
 
@@ -60,6 +61,7 @@ class Delivery implements Job {
 /** A job that the worker holds, from its delivery until its result is stored. */
 export class Lease {
   readonly job: Job
+  readonly policy: Policy
   /** When the server last confirmed that the worker owns the job. */
   renewed = now()
   /** The worker is known not to own this delivery, so it must send no result. */
@@ -76,7 +78,7 @@ export class Lease {
   progress?: string | Buffer
   readonly #abort = new AbortController()
 
-  constructor(entry: Entry, sendProgress: (lease: Lease) => void) {
+  constructor(entry: Entry, policyOf: (job: Job) => Policy, sendProgress: (lease: Lease) => void) {
     this.job = new Delivery(entry, this.#abort, value => {
       const sending = this.progress !== undefined
       this.progress = encodeLimited('the progress', value, MAX_PROGRESS)
@@ -84,6 +86,12 @@ export class Lease {
         sendProgress(this)
       }
     })
+    this.policy = policyOf(this.job)
+  }
+
+  /** Names the job in a log. */
+  get name(): string {
+    return this.policy.type === undefined ? `job ${this.job.id}` : `job ${this.job.id} of type ${this.policy.type}`
   }
 
   cancel(reason: string): void {

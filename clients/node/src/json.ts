@@ -1,8 +1,9 @@
 // JSON with exact integers. Node 20 has neither JSON.rawJSON nor the source text in a reviver, so a
 // bigint passes through the built-in functions as a string with a random prefix.
 import { randomUUID } from 'node:crypto'
+import { types } from 'node:util'
 import { textOf } from './errors.js'
-import { rejectOpaque } from './fields.js'
+import { copyBytes, rejectOpaque } from './fields.js'
 import { check } from './options.js'
 
 const PREFIX = randomUUID()
@@ -10,7 +11,10 @@ const PREFIXED = new RegExp(`"${PREFIX}(-?\\d+)"`, 'g')
 /** An escape, a quote or a number. A pattern for whole strings would overflow the stack on long ones. */
 const TOKEN = /\\.|"|-?\d[\d.eE+-]*/g
 
-/** Returns JSON in which a bigint is a number. Rejects values that JSON would lose. Errors begin with `what`. */
+/**
+ * Returns JSON in which a bigint is a number, and bytes are base64. Rejects values that JSON would
+ * lose. Errors begin with `what`.
+ */
 export function stringifyExact(what: string, value: unknown): string {
   let json: string | undefined
   try {
@@ -22,11 +26,18 @@ export function stringifyExact(what: string, value: unknown): string {
   return json.replace(PREFIXED, '$1')
 }
 
-function replace(key: string, value: unknown): unknown {
+function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  if (typeof value === 'object') {
+    const original = this[key] // before its toJSON
+    if (types.isDate(original) && value === null) {
+      throw new TypeError('JSON has no Invalid Date')
+    }
+    return copyBytes(original)?.toString('base64') ?? rejectOpaque(key, value)
+  }
   if (typeof value === 'number' && !Number.isFinite(value)) {
     throw new TypeError(`JSON has no ${value}`)
   }
-  return typeof value === 'bigint' ? `${PREFIX}${value}` : rejectOpaque(key, value)
+  return typeof value === 'bigint' ? `${PREFIX}${value}` : value
 }
 
 /** Is like JSON.parse, but returns an integer beyond Number.MAX_SAFE_INTEGER as a bigint. */

@@ -1,8 +1,12 @@
 import { Caller } from './caller.js'
 import { Connection, type ConnectionOptions } from './connection.js'
 import { codeOf, ignoreMissing, isOutage, namingKey, textOf, TimeoutError } from './errors.js'
+import { HistoryCheck } from './history.js'
 import { Pace } from './pace.js'
-import { type Counts, isEntryId, JobFailedError, type JobStatus, parseCounts, parseStatus, rawResultOf } from './status.js'
+import {
+  type Counts, isEntryId, JobFailedError, type JobStatus, NoHistoryError, parseCounts, parseStatus, rawResultOf,
+  ResultDroppedError,
+} from './status.js'
 import { pause, within } from './time.js'
 
 /** This many waits block on a connection of their own. The others poll on a shared one. */
@@ -22,6 +26,7 @@ export class Lookups {
   readonly #group: string
   readonly #blocking: Connection[]
   readonly #free: Connection[]
+  readonly #history: HistoryCheck
   readonly #pace = new Pace()
   readonly #waits = new Set<AbortController>()
   /** The waits of each signal share one listener, because Node warns about more than ten. */
@@ -31,6 +36,7 @@ export class Lookups {
     this.#stream = stream
     this.#group = group
     this.caller = new Caller(stream, new Connection(options))
+    this.#history = new HistoryCheck(this.caller.connection, stream, group)
     this.#blocking = Array.from({ length: BLOCKING }, () => new Connection(options))
     this.#free = [...this.#blocking]
   }
@@ -55,7 +61,12 @@ export class Lookups {
     let latest = 'the server has not replied'
     this.#waits.add(wait)
     try {
-      const finished = this.#awaitEnd(id, wait.signal, text => { latest = text })
+      const finished = this.#awaitEnd(id, wait.signal, text => { latest = text }).then(async job => {
+        if (job.state === 'unknown' && await this.#history.isMissing()) {
+          throw this.#noHistory(id)
+        }
+        return job
+      })
       if (!await within(timeout, finished, wait.signal)) {
         wait.signal.throwIfAborted()
         throw new TimeoutError(`queue "${this.#stream}": timed out after ${timeout} ms waiting for job ${id}: ${latest}`)
@@ -90,6 +101,9 @@ export class Lookups {
   }
 
   #resultOf(id: string, job: JobStatus): Buffer | null {
+    if (job.resultDropped) {
+      throw new ResultDroppedError(`queue "${this.#stream}": job ${id} is done, but its result was not stored: see the worker's log`, job)
+    }
     if (job.state === 'done') {
       return rawResultOf(job)
     }
@@ -97,6 +111,11 @@ export class Lookups {
       'the queue was deleted, or the option history does not cover when it finished'
     const reason = job.state === 'unknown' ? unknown : job.error?.split('\n')[0]
     throw new JobFailedError(`queue "${this.#stream}": job ${id} is ${job.state}${reason ? `: ${reason}` : ''}`, job)
+  }
+
+  #noHistory(id: string): Error {
+    return new NoHistoryError(`queue "${this.#stream}": cannot report the outcome of job ${id}, because ` +
+      `group "${this.#group}" keeps no finished jobs: give its workers the option history`)
   }
 
   /** Returns the final status. `note` receives the reason for each wait. */
@@ -115,7 +134,13 @@ export class Lookups {
         seen.queue = hasQueue
         seen.job = isKnown
         note(job && hasQueue ? `it is ${job.state}` : `no worker has set up the group "${this.#group}"`)
-        while (hasQueue && job?.id && ACTIVE.includes(job.state) && this.#free.length > 0 && !signal.aborted) {
+        while (hasQueue && job && (job.state === 'scheduled' || ACTIVE.includes(job.state)) && !signal.aborted) {
+          if (await this.#history.isMissingIfDue()) {
+            throw this.#noHistory(id)
+          }
+          if (!job.id || job.state === 'scheduled' || this.#free.length === 0) {
+            break
+          }
           id = job.id
           note(`it is ${job.state}`)
           job = await this.#block(id)

@@ -1,8 +1,11 @@
 // Checks of arguments, for callers without TypeScript.
 import { inspect } from 'node:util'
 
-/** An internal option of `add`: the ID of the delayed job names no other job while the server knows this one. */
-export const ONCE = Symbol('once')
+/**
+ * An internal option of `add`: the type of a typed job. The ID of such a job, if delayed, names no
+ * other job while the server knows this one.
+ */
+export const JOB_TYPE = Symbol('job type')
 
 export function check(valid: boolean, name: string, expected: string, value: unknown): void {
   if (!valid) {

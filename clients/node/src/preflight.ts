@@ -1,6 +1,7 @@
 import type { Caller } from './caller.js'
 import { ignoreMissing, isOutage, textOf, TimeoutError } from './errors.js'
 import { ErrorReply, field } from './resp.js'
+import { SORTS } from './settings.js'
 import { parseSettings } from './status.js'
 import { now, within } from './time.js'
 
@@ -8,7 +9,6 @@ import { now, within } from './time.js'
 const CACHE = 2000
 const INFO_TIMEOUT = 2000 // on a topic, XQ.INFO waits for every shard, but XADD needs only one
 
-const SORTS = ['ORDERBY', 'PRIORITYBY', 'FAIRBY']
 /** These fields of a typed job cannot hold its key. */
 const RESERVED = ['type', 'data', 'unique', 'priority']
 

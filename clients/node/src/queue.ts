@@ -6,7 +6,7 @@ import { isUnsupported, UnknownOutcomeError } from './errors.js'
 import { encodeFields } from './fields.js'
 import type { Ticket } from './link.js'
 import { Lookups } from './lookups.js'
-import { check, checkDelay, checkDuration, checkFlag, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
+import { check, checkDelay, checkDuration, checkFlag, checkKeys, checkName, checkTimeout, JOB_TYPE } from './options.js'
 import { Preflight } from './preflight.js'
 import type { Command } from './resp.js'
 import { runningJob } from './running.js'
@@ -107,7 +107,7 @@ export class Queue {
    */
   add(fields: object, options: AddOptions = {}): Promise<string> {
     const add = (trace?: object) => this.#add(fields, options, trace)
-    return this.#track(() => this.#telemetry?.send(add) ?? add())
+    return this.#track(() => this.#telemetry?.send(add, () => 1, typeOf(options)) ?? add())
   }
 
   /**
@@ -136,7 +136,8 @@ export class Queue {
 
   /**
    * Waits until a job is done, also through outages, and returns its result, or null if it has none.
-   * Throws JobFailedError if the job ends otherwise. The workers need the option `history`.
+   * Throws JobFailedError if the job ends otherwise, ResultDroppedError if its result was not stored,
+   * and NoHistoryError if the workers lack the option `history`.
    */
   result(id: string, options?: ResultOptions & { raw?: false }): Promise<string | null>
   /** With `raw`, it returns the result's bytes, which need not be valid UTF-8. */
@@ -186,7 +187,7 @@ export class Queue {
       return this.#caller.write(`schedule "${id}"`, command, timeout).then(() => id)
     }
     const entry = encodeFields(fields, trace)
-    const job = { id, once: id === undefined || ONCE in options, delay, entry }
+    const job = { id, once: id === undefined || JOB_TYPE in options, delay, entry }
     if (id !== undefined && options.delay !== undefined && now() >= this.#lacksDedupUntil) {
       return this.#addDeduplicated(id, job, timeout)
     }
@@ -306,6 +307,10 @@ export class Queue {
       this.#calls.delete(call)
     }
   }
+}
+
+function typeOf(options?: AddOptions & { [JOB_TYPE]?: string }): string | undefined {
+  return options?.[JOB_TYPE]
 }
 
 /** Returns what is left of a delay, as the argument of IN. */

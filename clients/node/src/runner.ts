@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { clearTimeout, setTimeout } from 'node:timers'
 import { TimeoutError } from './errors.js'
 import { gate } from './gate.js'
-import type { Job, Lease } from './job.js'
+import type { Lease } from './job.js'
 import { running } from './running.js'
 import type { Telemetry } from './telemetry.js'
 import { within } from './time.js'
@@ -15,8 +15,6 @@ export const limits = {
 }
 
 interface Options {
-  handler: (job: Job) => unknown
-  timeout: number
   telemetry?: Telemetry
   slots: () => number
   /** Called when an abandoned handler frees its slot. */
@@ -25,7 +23,7 @@ interface Options {
   fatal: (error: Error) => void
 }
 
-/** Calls the handler of a worker, and enforces its timeout. */
+/** Calls the handlers of a worker, and enforces their timeouts. */
 export class Runner {
   /** The handlers that have ignored their timeout, and still run. Each keeps its slot. */
   abandoned = 0
@@ -40,9 +38,9 @@ export class Runner {
 
   /** Returns or throws the outcome of an attempt, which may be a promise. */
   run(lease: Lease): unknown {
-    const { timeout, telemetry } = this.#options
-    const attempt = () => timeout === Infinity ? this.#call(lease.job) : this.#callWithTimeout(lease)
-    return telemetry ? telemetry.process(lease.job, attempt) : attempt()
+    const { telemetry } = this.#options
+    const attempt = () => lease.policy.timeout === Infinity ? this.#call(lease) : this.#callWithTimeout(lease)
+    return telemetry ? telemetry.process(lease.job, lease.policy.type, attempt) : attempt()
   }
 
   close(): void {
@@ -51,14 +49,13 @@ export class Runner {
   }
 
   /** The scope keeps what a handler stores with AsyncLocalStorage.enterWith from the next job. */
-  #call(job: Job): unknown {
-    const { handler } = this.#options
+  #call({ job, policy: { handler } }: Lease): unknown {
     return running.run(job.id, () => new AsyncResource('millrace.job').runInAsyncScope(handler, undefined, job))
   }
 
   async #callWithTimeout(lease: Lease): Promise<unknown> {
-    const { timeout, warn } = this.#options
-    const outcome = new Promise(resolve => resolve(this.#call(lease.job)))
+    const { timeout } = lease.policy
+    const outcome = new Promise(resolve => resolve(this.#call(lease)))
     const { signal } = this.#closed // the timer must not keep the process alive
     if (await within(timeout, outcome, signal) || signal.aborted) {
       return outcome
@@ -74,7 +71,7 @@ export class Runner {
       throw new TimeoutError(text, cause === lease.job.signal.reason ? undefined : { cause })
     }
     lease.timedOut = true
-    warn(new Error(`the handler of job ${lease.job.id} ignores its timeout, and keeps its slot until it ends; use job.signal`))
+    this.#options.warn(new Error(`the handler of ${lease.name} ignores its timeout, and keeps its slot until it ends; use job.signal`))
     void this.#abandon(outcome)
     throw new TimeoutError(`${text}; the handler is still running`)
   }

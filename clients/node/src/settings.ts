@@ -2,6 +2,11 @@
 import { MAX_DELAY } from './errors.js'
 import { check, checkCount, checkDuration, checkFlag, checkKeys, checkName } from './options.js'
 
+export const DEFAULT_CONSUMER_IDLE = 3_600_000
+
+/** The settings that sort a group's jobs. It can have one of them. */
+export const SORTS = ['ORDERBY', 'PRIORITYBY', 'FAIRBY']
+
 /** Settings of the consumer group, for all its workers. Those left out keep their values. */
 export interface GroupSettings {
   /** Redelivers a job after this many milliseconds without a heartbeat. For a new group: 30,000. */
@@ -12,6 +17,11 @@ export interface GroupSettings {
   deadLetter?: string
   /** The retry delay in milliseconds, which doubles from `first` up to `longest`. */
   backoff?: [first: number, longest: number]
+  /**
+   * Delivers only the jobs whose fields each match one of their patterns. If the group has a filter,
+   * a worker needs this option: patterns replace that filter, `{}` removes it, and `'keep'` keeps it.
+   */
+  filter?: Record<string, string | string[]> | 'keep'
   /** Runs jobs with the same value in this field one at a time, in order. */
   orderBy?: string
   /** Lets one read return this many jobs of an `orderBy` value. */
@@ -90,20 +100,40 @@ const STREAM: Table = {
   uniqueBy: checkName,
 }
 
-export const GROUP_SETTINGS = [...Object.keys(GROUP), 'maxAttempts', 'deadLetter', 'exclusive', 'retention', 'perShard']
+export const GROUP_SETTINGS = [...Object.keys(GROUP), 'maxAttempts', 'deadLetter', 'exclusive', 'filter', 'retention', 'perShard']
 
-/** Checks the settings of the group, and returns the words of those that need no further context. */
-export function groupWords(named: GroupSettings): string[] {
-  const { maxAttempts, deadLetter, exclusive, perShard } = named
-  if (maxAttempts !== undefined) {
-    checkCount('maxAttempts', maxAttempts)
-  }
+/** Checks the settings of the group, and returns their words. `currentDeadLetter` is the default of `deadLetter`. */
+export function groupWords(named: GroupSettings, currentDeadLetter: string | Buffer): (string | Buffer)[] {
+  const { maxAttempts, deadLetter, exclusive, filter, perShard } = named
+  const words: (string | Buffer)[] = wordsOf(GROUP, named, checkFlag('perShard', perShard))
+  const unset: string[] = []
   if (deadLetter !== undefined) {
     checkName('deadLetter', deadLetter)
     check(maxAttempts !== undefined, 'maxAttempts', 'set along with deadLetter', maxAttempts)
   }
-  checkFlag('exclusive', exclusive)
-  return wordsOf(GROUP, named, checkFlag('perShard', perShard))
+  if (maxAttempts !== undefined) {
+    words.push('DEADLETTER', String(checkCount('maxAttempts', maxAttempts)), deadLetter ?? currentDeadLetter)
+  }
+  if (checkFlag('exclusive', exclusive)) {
+    words.push('EXCLUSIVE')
+  } else if (exclusive === false) {
+    unset.push('EXCLUSIVE')
+  }
+  if (filter !== undefined && filter !== 'keep') {
+    words.push(...filterWords(filter))
+    unset.push(...Object.keys(filter).length === 0 ? ['FILTER'] : [])
+  }
+  return unset.length > 0 ? [...words, 'UNSET', ...unset] : words
+}
+
+function filterWords(filter: Record<string, string | string[]>): string[] {
+  const isRecord = Object.prototype.toString.call(filter) === '[object Object]'
+  check(isRecord, 'filter', "an object with the patterns of each field, or 'keep'", filter)
+  return Object.entries(filter).flatMap(([name, value]) => {
+    const patterns = [value].flat()
+    check(patterns.length > 0, `the filter of ${name}`, 'at least one pattern', value)
+    return patterns.flatMap(pattern => ['FILTER', name, checkName(`the filter of ${name}`, pattern)])
+  })
 }
 
 export function retentionWords({ retention, perShard }: GroupSettings): string[] {
@@ -143,7 +173,7 @@ function checkAckWait(name: string, value: number): number {
   return duration
 }
 
-function checkBackoff(name: string, value: number[]): number[] {
+export function checkBackoff(name: string, value: number[]): number[] {
   check(Array.isArray(value) && value.length === 2, name, '[first, longest]', value)
   return value.map(delay => checkDuration(name, delay))
 }

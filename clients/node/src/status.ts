@@ -52,6 +52,20 @@ export class JobFailedError extends Error {
   }
 }
 
+/** The awaited job is done, but its result was not stored, usually because it was too large. */
+export class ResultDroppedError extends Error {
+  override name = 'ResultDroppedError'
+
+  constructor(message: string, readonly job: JobStatus) {
+    super(message)
+  }
+}
+
+/** The queue keeps no finished jobs, so a job's outcome cannot be awaited. The job may well succeed. */
+export class NoHistoryError extends Error {
+  override name = 'NoHistoryError'
+}
+
 export function isEntryId(id: string): boolean {
   return /^(0|[1-9]\d{0,18})-(0|[1-9]\d{0,18})$/.test(id)
 }

@@ -2,9 +2,11 @@ import type * as OpenTelemetry from '@opentelemetry/api'
 import { retryOf, textOf, toError } from './errors.js'
 import type { Job } from './job.js'
 import { checkFlag } from './options.js'
+import { UnknownType } from './policy.js'
 import { now } from './time.js'
 
 const SCOPE = 'millrace'
+const TYPE_ATTRIBUTE = 'messaging.job.type'
 const TRACEPARENT = /^(?!ff)[\da-f]{2}-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(?:-|$)/
 const METRICS = {
   'messaging.client.operation.duration': 'Duration of publish operations.',
@@ -36,9 +38,9 @@ export class Telemetry {
   }
 
   /** Runs `add` in a span, and passes it the fields that identify the span. */
-  async send<T>(add: (trace?: object) => Promise<T>, count = () => 1): Promise<T> {
+  async send<T>(add: (trace?: object) => Promise<T>, count: () => number, type?: string): Promise<T> {
     const began = now()
-    const attributes = this.#attributes('send')
+    const attributes = this.#attributes('send', type)
     const span = this.#tracer.startSpan(`send ${this.#stream}`, { kind: this.#api.SpanKind.PRODUCER, attributes })
     try {
       return await add(this.#inject(span.spanContext()))
@@ -54,10 +56,10 @@ export class Telemetry {
   }
 
   /** Runs an attempt in a span, which is a child of the span that added the job. */
-  async process(job: Job, attempt: () => unknown): Promise<unknown> {
+  async process(job: Job, type: string | undefined, attempt: () => unknown): Promise<unknown> {
     const { context, trace, ROOT_CONTEXT, SpanKind, SpanStatusCode } = this.#api
     const began = now()
-    const attributes = this.#attributes('process')
+    const attributes = this.#attributes('process', type)
     attributes['messaging.consumer.group.name'] = this.#group
     const sender = this.#extract(job.fields)
     const parent = sender ? trace.setSpanContext(ROOT_CONTEXT, sender) : ROOT_CONTEXT
@@ -70,7 +72,7 @@ export class Telemetry {
     try {
       return await context.with(trace.setSpan(parent, span), attempt)
     } catch (error) {
-      attributes['error.type'] = retryOf(error) === 'never' ? 'hopeless' : 'failed'
+      attributes['error.type'] = classOf(error)
       span.setStatus({ code: SpanStatusCode.ERROR, message: textOf(error) })
       throw error
     } finally {
@@ -79,12 +81,13 @@ export class Telemetry {
     }
   }
 
-  #attributes(operation: string): OpenTelemetry.Attributes {
+  #attributes(operation: string, type?: string): OpenTelemetry.Attributes {
     return {
       'messaging.system': 'millrace',
       'messaging.destination.name': this.#stream,
       'messaging.operation.name': operation,
       'messaging.operation.type': operation,
+      ...type === undefined ? {} : { [TYPE_ATTRIBUTE]: type },
     }
   }
 
@@ -114,6 +117,14 @@ export class Telemetry {
     const span = { traceId, spanId, traceFlags: parseInt(flags, 16), traceState, isRemote: true }
     return this.#api.isSpanContextValid(span) ? span : undefined
   }
+}
+
+function classOf(error: unknown): string {
+  const retry = retryOf(error)
+  if (retry === 'never') {
+    return 'hopeless'
+  }
+  return retry !== undefined && error instanceof UnknownType ? 'blameless' : 'failed'
 }
 
 function loadApi(): typeof OpenTelemetry {

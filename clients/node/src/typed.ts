@@ -3,9 +3,8 @@ import { CALL_TIMEOUT } from './caller.js'
 import { PermanentError, textOf, toError } from './errors.js'
 import { type Job, parseHooks } from './job.js'
 import { parseExact, stringifyExact } from './json.js'
-import { check, checkDelay, checkKeys, checkName, checkTimeout, ONCE } from './options.js'
+import { check, checkDelay, checkKeys, checkName, checkTimeout, JOB_TYPE } from './options.js'
 import type { AddOptions, Queue, ResultOptions } from './queue.js'
-import { JobFailedError, type JobStatus } from './status.js'
 import { now } from './time.js'
 
 const TYPE = /^[^\p{White_Space}\p{Cc}]+$/u
@@ -32,23 +31,14 @@ export interface TypedJob<Data = unknown> {
   priority?: number
 }
 
-/** The awaited job is done, but its result could not be stored, usually because it was too large. */
-export class ResultDroppedError extends Error {
-  override name = 'ResultDroppedError'
-
-  constructor(message: string, readonly job: JobStatus) {
-    super(message)
-  }
-}
-
 /**
  * Adds a job of a type with `queue.add`, and returns its entry ID, or the name of its schedule.
- * `data` is any JSON value, and can contain bigints. Rejects options that the queue cannot honor.
+ * `data` is any JSON value, and can contain bigints and bytes. Rejects options that the queue cannot honor.
  * With a `delay`, it also adds nothing while `id` finds a job that is unfinished or in the history.
  */
 export async function addTypedJob(queue: Queue, type: string, data: unknown, options: TypedAddOptions = {}): Promise<string> {
   checkKeys('addTypedJob', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout', 'key', 'unique', 'priority'])
-  const { key, unique, priority, ...addOptions } = { ...options, [ONCE]: true }
+  const { key, unique, priority, ...addOptions } = { ...options, [JOB_TYPE]: type }
   const fields = encodeJob(type, data, options)
   if (unique !== undefined && options.every === undefined && options.cron === undefined) {
     delete addOptions.delay // it has passed, and only XADD checks unique
@@ -64,8 +54,7 @@ export async function addTypedJob(queue: Queue, type: string, data: unknown, opt
 }
 
 function encodeJob(type: string, data: unknown, { key, unique, priority, delay, every }: TypedAddOptions): object {
-  check(isType(type), 'the type', 'a non-empty string without whitespace or control characters', type)
-  const fields: Record<string, string> = { type, data: stringifyExact('the data', data) }
+  const fields: Record<string, string> = { type: checkType(type), data: stringifyExact('the data', data) }
   if (key !== undefined) {
     fields.key = checkName('key', key)
   }
@@ -86,6 +75,11 @@ function encodeJob(type: string, data: unknown, { key, unique, priority, delay, 
   return fields
 }
 
+export function checkType(type: string): string {
+  check(isType(type), 'the type', 'a non-empty string without whitespace or control characters', type)
+  return type
+}
+
 function isType(type: unknown): boolean {
   return typeof type === 'string' && TYPE.test(type)
 }
@@ -97,24 +91,30 @@ function isType(type: unknown): boolean {
  */
 export function parseTypedJob<Data = unknown>(job: Pick<Job, 'id' | 'fields'>): TypedJob<Data> {
   const { type, data, key, priority } = job.fields as Partial<Job['fields']>
-  const invalid = (reason: string) => new PermanentError(`job ${job.id} is not a typed job: ${reason}`)
   if (type === undefined || !isType(type)) {
-    throw invalid('the field type is missing or invalid')
+    throw notTyped(job, 'the field type is missing or invalid')
   }
   if (data === undefined) {
-    throw invalid('the field data is missing')
+    throw notTyped(job, 'the field data is missing')
   }
   if (priority !== undefined && !(/^\d{1,3}$/.test(priority) && Number(priority) <= MAX_PRIORITY)) {
-    throw invalid(`the field priority is not an integer from 0 to ${MAX_PRIORITY}`)
+    throw notTyped(job, `the field priority is not an integer from 0 to ${MAX_PRIORITY}`)
   }
-  let decoded: Data
-  try {
-    decoded = parseExact(data) as Data
-  } catch (error) {
-    throw invalid(`the field data is not JSON: ${textOf(error)}`)
-  }
+  const decoded = decodeData(job) as Data
   parseHooks.get(job.fields)?.()
   return { type, data: decoded, key: key || undefined, priority: priority ? Number(priority) : undefined }
+}
+
+export function decodeData(job: Pick<Job, 'id' | 'fields'>): unknown {
+  try {
+    return parseExact(job.fields.data)
+  } catch (error) {
+    throw notTyped(job, `the field data is not JSON: ${textOf(error)}`)
+  }
+}
+
+export function notTyped({ id }: Pick<Job, 'id'>, reason: string): Error {
+  return new PermanentError(`job ${id} is not a typed job: ${reason}`)
 }
 
 /**
@@ -132,35 +132,16 @@ export function encodeResult(value: unknown): unknown {
 }
 
 /**
- * Waits like `queue.result`, and returns the decoded result, or null if the job has none. Throws
- * ResultDroppedError if the result was not stored. The result is not validated against `Result`.
+ * Waits like `queue.result`, and returns the decoded result, or null if the job has none.
+ * The result is not validated against `Result`.
  */
 export async function typedResult<Result = unknown>(queue: Queue, id: string, options: ResultOptions = {}): Promise<Result> {
   checkKeys('typedResult', options, ['timeout', 'signal'])
-  const json = await queue.result(id, options) ?? await confirmResult(queue, id, options)
+  const json = await queue.result(id, options) ?? 'null'
   try {
     return parseExact(json) as Result
   } catch (cause) {
     const text = `queue "${queue.name}": the result of job ${id} is not JSON; its handler must use encodeResult`
     throw new SyntaxError(text, { cause })
   }
-}
-
-/** Returns the JSON of a job for which `queue.result` has returned null, as it does for a dropped result too. */
-async function confirmResult(queue: Queue, id: string, options: ResultOptions): Promise<string> {
-  let job = await queue.job(id)
-  while (job.redrivenAs) {
-    job = await queue.job(job.redrivenAs)
-  }
-  if (job.resultDropped) {
-    throw new ResultDroppedError(`queue "${queue.name}": job ${id} is done, but its result was dropped`, job)
-  }
-  if (job.state === 'done') {
-    return job.result ?? 'null'
-  }
-  if (job.state === 'unknown') {
-    throw new JobFailedError(`queue "${queue.name}": job ${id} is done, but has left the history`, job)
-  }
-  const next = job.id ?? id // the name of the schedule has passed to a later job
-  return await queue.result(next, options) ?? confirmResult(queue, next, options)
 }

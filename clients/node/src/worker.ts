@@ -9,10 +9,12 @@ import { Group } from './group.js'
 import { Intake } from './intake.js'
 import type { Job, Lease } from './job.js'
 import { check, checkCount, checkDuration, checkKeys, checkName, checkTimeout } from './options.js'
+import { type Policy, UnknownType } from './policy.js'
 import { limits, Runner } from './runner.js'
 import { GROUP_SETTINGS, type GroupSettings } from './settings.js'
 import { Telemetry } from './telemetry.js'
 import { deferred, now, within } from './time.js'
+import type { TypedGroup } from './typed-group.js'
 
 /**
  * Processes a job. Returning acknowledges it; throwing fails the attempt. With the option `history`,
@@ -33,6 +35,13 @@ export interface WorkerOptions extends ConnectionOptions, GroupSettings {
   timeout?: number
   /** Records OpenTelemetry spans and metrics, and continues the trace of each job. */
   telemetry?: boolean
+}
+
+/** An internal option, with which TypedWorker replaces the handler. */
+export const TYPED = Symbol('typed')
+
+interface TypedOptions {
+  [TYPED]?: { group: TypedGroup, policyOf: (job: Job) => Policy }
 }
 
 interface Events {
@@ -80,16 +89,16 @@ export class Worker extends EventEmitter<Events> {
     check(typeof handler === 'function', 'the handler', 'a function', handler)
     checkKeys('Worker', options, [...CONNECTION_OPTIONS, 'group', 'concurrency', 'timeout', 'telemetry', ...GROUP_SETTINGS])
     this.name = checkName('the name of the queue', name)
-    this.#keepsResults = Boolean(options.history)
+    const typed = (options as TypedOptions)[TYPED]
+    const policy = { handler: handler.bind(this), timeout: checkTimeout(options.timeout ?? Infinity), maxAttempts: Infinity }
+    this.#keepsResults = Boolean(typed ?? options.history)
     this.#concurrency = checkCount('concurrency', options.concurrency ?? 1)
     const group = checkName('group', options.group ?? 'workers')
-    this.#group = new Group(name, group, options)
-    this.#consumer = new Consumer(this.#group, options, error => this.#report(error), (loss, cause) => {
+    this.#group = new Group(name, group, options, typed?.group)
+    this.#consumer = new Consumer(this.#group, typed?.policyOf ?? (() => policy), options, error => this.#report(error), (loss, cause) => {
       this.#emitOnce(new Error(`${loss}: ${textOf(cause)}`, { cause }), textOf(cause))
     })
     this.#runner = new Runner({
-      handler: handler.bind(this),
-      timeout: checkTimeout(options.timeout ?? Infinity),
       telemetry: Telemetry.ifEnabled(options.telemetry, name, group),
       slots: () => this.#group.sequential ? 1 : this.#concurrency,
       wake: () => this.#wake(),
@@ -140,6 +149,10 @@ export class Worker extends EventEmitter<Events> {
         if (!hasGroup) {
           await this.#consumer.setUp()
           hasGroup = true
+          if (this.#started) {
+            this.#emitError(new Error(`group "${this.#group.name}" was deleted, and has been created again: ` +
+              'finished jobs that are still in the stream run again'))
+          }
           this.#started = true
           this.#ready.resolve()
         } else if (this.#freeSlots() > 0 && !this.#intake.paused) {
@@ -204,19 +217,14 @@ export class Worker extends EventEmitter<Events> {
       if (lease.lost || lease.refused) {
         break
       }
-      acks.push(this.#keeps(result) ? this.#consumer.ackWith(lease, result) : this.#consumer.ack(lease))
+      acks.push(this.#ack(lease, result))
       this.#end(lease)
     }
     const rest = lane.slice(acks.length)
     rest.forEach(lease => this.#end(lease))
     await Promise.all(acks)
     if (failure) {
-      const [lease] = rest.splice(0, 1)
-      const { id, attempt } = lease.job
-      const { thrown } = failure
-      const text = describeFailure(thrown)
-      this.#notify(`job ${id} failed in attempt ${attempt}: ${text}`, () => this.emit('failed', lease.job, toError(thrown)))
-      await this.#consumer.fail(lease, thrown, text)
+      await this.#fail(rest.splice(0, 1)[0], failure.thrown)
     }
     if (rest[0]?.refused) {
       await this.#endUnlessSorted(rest[0].job)
@@ -235,14 +243,29 @@ export class Worker extends EventEmitter<Events> {
     }
   }
 
-  /** Reports whether a handler's return value is stored. Without the option, it may be returned by accident. */
-  #keeps(result: unknown): boolean {
-    if (result !== undefined && !this.#keepsResults && this.#group.hasHistory && !this.#explainedResults) {
+  /** Without the option history, a handler may return its value by accident, so the value is dropped. */
+  #ack(lease: Lease, result: unknown): Promise<void> {
+    if (result !== undefined && this.#keepsResults) {
+      return this.#consumer.ackWith(lease, result)
+    }
+    const dropped = result !== undefined && this.#group.hasHistory
+    if (dropped && !this.#explainedResults) {
       this.#explainedResults = true
       console.warn(`millrace: worker of "${this.name}": the queue has a history, but this worker stores no results; ` +
         'to store what its handler returns, set the option history')
     }
-    return this.#keepsResults && result !== undefined
+    return this.#consumer.ack(lease, dropped)
+  }
+
+  #fail(lease: Lease, thrown: unknown): Promise<void> {
+    const text = describeFailure(thrown)
+    if (lease.policy.maxAttempts === 0 && thrown instanceof UnknownType) {
+      this.#emitOnce(new Error(`${lease.name} is returned to the queue: ${text}`), text)
+    } else {
+      const { job } = lease
+      this.#notify(`${lease.name} failed in attempt ${job.attempt}: ${text}`, () => this.emit('failed', job, toError(thrown)))
+    }
+    return this.#consumer.fail(lease, thrown, text)
   }
 
   #end(lease: Lease): void {

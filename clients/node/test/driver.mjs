@@ -1,10 +1,11 @@
 // The program that the scenarios in integration/workers run: `driver.mjs work|add <JSON settings>`.
+import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
-  addTypedJob, encodeResult, JobFailedError, parseTypedJob, PermanentError, Queue, ResultDroppedError, RetryAfter,
-  typedResult, UnknownOutcomeError, Worker,
+  encodeResult, JobFailedError, JobType, NoHistoryError, parseTypedJob, PermanentError, Queue, ResultDroppedError,
+  RetryAfter, TypedWorker, UnknownOutcomeError, Worker,
 } from 'millrace'
 
 /** Writes a line at once, so that it survives a SIGKILL. */
@@ -36,6 +37,10 @@ async function handle(job) {
     throw new RetryAfter(Number(job.fields.ms))
   } else if (action === 'cause') {
     throw new Error('boom', { cause: new Error('root cause') })
+  } else if (action === 'odd-error') {
+    const { proxy, revoke } = Proxy.revocable(new Error(), {})
+    revoke()
+    throw job.attempt === 1 ? null : proxy
   } else if (action === 'successor') {
     await ownQueue.add({ ...job.fields, n: 'successor', do: 'ok' }, { id: job.fields.n, delay: 1 })
   } else if (action === 'sleep') {
@@ -60,8 +65,9 @@ async function handle(job) {
 const typedHandlers = {
   echo: data => data,
   increment: data => BigInt(data) + 1n,
-  countdown: n => n > 0 ? addTypedJob(ownQueue, 'countdown', n - 1, { id: 'countdown', delay: n - 2 }) : null,
+  countdown: n => n > 0 ? new JobType('countdown').add(ownQueue, n - 1, { id: 'countdown', delay: n - 2 }) : null,
   step: (fields, job) => handle({ ...job, fields }),
+  native: () => ({ bytes: Buffer.from([0, 251, 255]), time: new Date('2030-01-02T03:04:05.678Z'), number: 2n ** 53n + 1n }),
 }
 
 async function handleTyped(job) {
@@ -80,18 +86,40 @@ function commonOptions({ url, sentinel, group, ca, telemetry }) {
   return { url, sentinel, group, telemetry, tls: ca && { ca: readFileSync(ca) } }
 }
 
-async function work(settings) {
-  const { concurrency, maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy, rate } = settings
-  const worker = new Worker(settings.stream, settings.typed ? handleTyped : handle, {
+function newTypedWorker(settings, options) {
+  const limits = { maxAttempts: settings.maxAttempts, backoff: settings.backoffMs }
+  const handlers = Object.entries(typedHandlers).map(([name, run]) => new JobType(name, limits).handle(run))
+  const strict = new JobType('strict', { ...limits, maxAttempts: 2, timeout: settings.timeoutMs })
+  const { group, ...shared } = options
+  assert.equal(group, 'workers')
+  return new TypedWorker(settings.stream, [...handlers, strict.handle(typedHandlers.step)], {
+    ...shared, prioritized: Boolean(settings.priorityBy),
+  })
+}
+
+function newWorker(settings) {
+  const { concurrency = 1, maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy, rate, perShard, filter } = settings
+  const options = {
     ...commonOptions(settings),
-    concurrency, maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy, rate,
-    perShard: settings.perShard,
+    concurrency, rate, perShard,
     history: settings.historyMs,
-    timeout: settings.timeoutMs,
     retention: settings.retentionMaxAgeMs && { maxAge: settings.retentionMaxAgeMs },
     ackWait: settings.ackWaitMs,
+  }
+  if (settings.typed && !settings.parses) {
+    return newTypedWorker(settings, options)
+  }
+  return new Worker(settings.stream, settings.typed ? handleTyped : handle, {
+    ...options,
+    maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy,
+    timeout: settings.timeoutMs,
     backoff: settings.backoffMs,
+    filter: filter && ({ keep: 'keep', unset: {} }[filter] ?? { customer: filter }),
   })
+}
+
+async function work(settings) {
+  const worker = newWorker(settings)
   ownQueue = new Queue(settings.stream, commonOptions(settings))
   let signals = 0
   for (const signal of ['SIGTERM', 'SIGINT']) {
@@ -113,6 +141,9 @@ function describeEnd(error) {
   if (error instanceof ResultDroppedError) {
     return '!dropped'
   }
+  if (error instanceof NoHistoryError) {
+    return '!no history'
+  }
   return error instanceof JobFailedError ? `!${error.job.state}` : Promise.reject(error)
 }
 
@@ -122,9 +153,11 @@ const operations = {
   ),
   'typed-add'(queue, { type, data, id, delayMs, key, unique, priority }) {
     const value = parseTypedJob({ fields: { type, data } }).data // JSON.parse would round large integers
-    return addTypedJob(queue, type, value, { id, delay: delayMs, key, unique, priority })
+    return new JobType(type).add(queue, value, { id, delay: delayMs, key, unique, priority })
   },
-  'typed-result': (queue, { id }) => typedResult(queue, id).then(result => encodeResult(result) ?? 'null', describeEnd),
+  'typed-result': (queue, { id }) => (
+    new JobType('any').result(queue, id).then(result => encodeResult(result) ?? 'null', describeEnd)
+  ),
   many: (queue, { count, timeout }) => queue.addMany(numbered(count), { timeout }),
   async job(queue, { id }) {
     const { state, resultDropped } = await queue.job(id)

@@ -55,7 +55,7 @@ describe('limits', { timeout: 120_000 }, () => {
     await queue.add({ endless: true })
     await startWorker(t, 'endless', { concurrency: 2, history: NEVER }, job => job.fields.endless ? untilClosed(job) : 'inner').next()
     const id = await addSuspect('outer')
-    startWorker(t, 'outer', { history: NEVER }, async () => queue.result(await queue.add({ n: 1 })))
+    await startWorker(t, 'outer', { history: NEVER }, async () => queue.result(await queue.add({ n: 1 }))).worker.ready
     assert.equal(await openQueue(t, 'outer').result(id), 'inner')
   })
 

@@ -15,7 +15,7 @@ import { deferred } from '../dist/time.js'
 import { concurrently, openQueue, send, server, startWorker, until, url } from './fixtures.mjs'
 import { startProxy } from './server.mjs'
 
-const { PermanentError, TimeoutError, UnknownOutcomeError } = millrace
+const { NoHistoryError, PermanentError, TimeoutError, UnknownOutcomeError } = millrace
 const require = createRequire(import.meta.url)
 const history = 3_600_000
 const numbered = length => Array.from({ length }, (_, n) => ({ n: String(n) }))
@@ -137,11 +137,39 @@ describe('results', concurrently, () => {
   test('any return value finishes the job in one attempt', async t => {
     const circular = []
     circular.push(circular)
-    const rows = [[undefined, null], [0, '0'], ['', ''], [false, 'false'], [1n, '1'], [circular, null], ['x'.repeat(9000), null]]
+    const dropped = 'ResultDroppedError'
+    const rows = [[undefined, null], [0, '0'], ['', ''], [false, 'false'], [1n, '1'], [circular, dropped], ['x'.repeat(9000), dropped]]
     const queue = openQueue(t, 'returned')
     const ids = await Promise.all(numbered(rows.length).map(fields => queue.add(fields)))
     startWorker(t, 'returned', { history, historyBytes: 8000, maxAttempts: 1, concurrency: 9 }, job => rows[job.fields.n][0])
-    assert.deepEqual(await Promise.all(ids.map(id => queue.result(id))), rows.map(([, text]) => text))
+    assert.deepEqual(await Promise.all(ids.map(id => queue.result(id).catch(error => error.name))), rows.map(([, text]) => text))
+  })
+
+  test('a wait without a history fails while its job is unfinished', async t => {
+    const queue = openQueue(t, 'forgetful')
+    const running = await queue.add({ n: 1 })
+    await startWorker(t, 'forgetful', {}, job => once(job.signal, 'abort')).next()
+    for (const id of [running, await queue.add({ n: 2 }), await queue.add({ n: 3 }, { delay: history })]) {
+      await assert.rejects(queue.result(id), NoHistoryError)
+    }
+  })
+
+  test('a wait lets the first worker set the history', async t => {
+    await send('XGROUP', 'CREATE', 'idle', 'workers', '0', 'MKSTREAM')
+    await send('XQ.SET', 'idle', 'GROUP', 'workers', 'ACKWAIT', '60000')
+    await send('ACL', 'SETUSER', 'early', 'on', '>secret', '~*', '+@all')
+    const queue = openQueue(t, 'idle', { url: `redis://early:secret@${server.address}` })
+    const result = queue.result(await queue.add({ n: 1 }))
+    await until(t, async () => /flags=b.* user=early/.test(await send('CLIENT', 'LIST')))
+    startWorker(t, 'idle', { history }, () => 'sent')
+    assert.equal(await result, 'sent')
+  })
+
+  test('a status can have fields that the package does not know', async t => {
+    const attempts = '*1\r\n*3\r\n:1700000000000\r\n$1\r\nw\r\n$4\r\nboom'
+    const reply = `*4\r\n$5\r\nstate\r\n$8\r\nretrying\r\n$16\r\nearlier-attempts\r\n${attempts}`
+    const queue = openQueue(t, 'attempts', { url: await startProxy(t, server, [{ command: 'XQ.JOB', reply }]) })
+    assert.equal((await queue.job('1-0')).state, 'retrying')
   })
 
   test('the name of a schedule can look like an entry ID', async t => {
@@ -195,7 +223,7 @@ describe('handlers', concurrently, () => {
   for (const [name, transfer] of [['thrown', 'throw'], ['posted', 'require("node:worker_threads").parentPort.postMessage']]) {
     test(`errors keep their meaning when ${name} in a thread`, async t => {
       const queue = openQueue(t, name)
-      startWorker(t, name, { backoff: [1, 1] }, async job => {
+      startWorker(t, name, { history, backoff: [1, 1] }, async job => {
         const program = `const m = require(${JSON.stringify(require.resolve('millrace'))}); ${transfer}(new m.${job.fields.error})`
         throw (await once(new Thread(program, { eval: true }), 'message'))[0]
       })
@@ -278,7 +306,13 @@ describe('handlers', concurrently, () => {
     const spans = []
     trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [{ onStart() {}, onEnd: span => spans.push(span) }] }))
     const measured = {}
-    const createHistogram = (name, { advice }) => ({ record: (_, attributes) => { measured[name] = { ...advice, ...attributes } } })
+    const labels = new Set()
+    const createHistogram = (name, { advice }) => ({
+      record(_, attributes) {
+        measured[name] = { ...advice, ...attributes }
+        labels.add(`${attributes['messaging.job.type']} ${attributes['error.type']}`)
+      },
+    })
     metrics.setGlobalMeterProvider({ getMeter: () => ({ createHistogram }) })
     const queue = openQueue(t, 'traced', { url, telemetry: true })
     await queue.addMany([{ n: 1, traceparent: 'old' }])
@@ -294,6 +328,19 @@ describe('handlers', concurrently, () => {
     assert.equal(duration['messaging.consumer.group.name'], 'workers')
     await queue.add({ n: 2 }, { id: 'hourly', every: history, delay: 0 })
     assert.deepEqual((await next()).fields, { n: '2' })
+
+    const typed = openQueue(t, 'traced-types', { url, telemetry: true })
+    const mail = new millrace.JobType('mail')
+    await send('XADD', typed.name, '*', 'type', 'newer', 'data', '1')
+    await mail.add(typed, 1)
+    const worker = new millrace.TypedWorker(typed.name, [mail.handle(() => {})], { url, concurrency: 1, telemetry: true })
+    t.after(() => worker.close())
+    worker.on('error', () => {})
+    const types = () => spans.filter(span => span.name.endsWith(typed.name)).map(span => span.attributes['messaging.job.type'])
+    await until(t, () => types().length >= 3)
+    assert.deepEqual(types().slice(0, 3), ['mail', undefined, 'mail'])
+    assert.equal(measured['messaging.client.operation.duration']['messaging.job.type'], 'mail')
+    assert.deepEqual([...labels].sort(), ['mail undefined', 'undefined blameless', 'undefined undefined'])
   })
 
   test('the process exits after close, without a warning', async () => {

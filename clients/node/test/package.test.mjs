@@ -33,6 +33,12 @@ describe('Queue', concurrently, () => {
     await assert.rejects(queue.add({ n: 2 }), UnknownOutcomeError)
   })
 
+  test('reports an unknown outcome if the cluster is down after a lost reply', async t => {
+    const faults = [{ command: 'XADD' }, { command: 'XADD', reply: '-CLUSTERDOWN no leader' }, { command: 'XADD', reply: '-OOM full' }]
+    await assert.rejects(openQueue(t, 'down', { url: await startProxy(t, server, faults) }).add({ n: 1 }), UnknownOutcomeError)
+    assert.equal(await send('XLEN', 'down'), 1)
+  })
+
   test('adds a job with a delay of 0 at once, also on a server without DEDUP', async t => {
     const url = await startProxy(t, server, [{ command: 'DEDUP', reply: '-ERR syntax error' }])
     for (const queue of [openQueue(t, 'undelayed'), openQueue(t, 'undelayed-8', { url })]) {

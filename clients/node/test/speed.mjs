@@ -1,11 +1,12 @@
 // Prints the jobs per second of a worker with empty handlers and concurrency 50, for bench. With the
-// path of a millrace binary, it compares addMany with millrace produce instead.
+// path of a millrace binary, it compares addMany with millrace produce instead. With TYPED=1 in the
+// environment, it measures a TypedWorker.
 //
 //     node speed.mjs <bullmq | path of the package millrace> jobs host:port [path of millrace]
 import { execFileSync } from 'node:child_process'
 
 const [library, count, address, binary] = process.argv.slice(2)
-const { Queue, Worker } = await import(library)
+const { JobType, Queue, TypedWorker, Worker } = await import(library)
 const [host, port] = address.split(':')
 const jobs = Number(count)
 const isBullMQ = library === 'bullmq'
@@ -14,7 +15,8 @@ const rateSince = started => jobs / (performance.now() - started) * 1000
 
 async function measureWorker() {
   const queue = new Queue('jobs', server)
-  const add = number => isBullMQ ? queue.add('job', { number }) : queue.add({ number })
+  const type = process.env.TYPED && !isBullMQ ? new JobType('job') : undefined
+  const add = number => isBullMQ ? queue.add('job', { number }) : type?.add(queue, { number }) ?? queue.add({ number })
   for (let added = 0; added < jobs; added += 500) {
     await Promise.all(Array.from({ length: Math.min(500, jobs - added) }, (_, n) => add(added + n)))
   }
@@ -22,13 +24,15 @@ async function measureWorker() {
 
   let started
   let calls = 0
-  const worker = new Worker('jobs', async () => {
+  const handle = async () => {
     started ??= performance.now()
     if (++calls === jobs) {
       console.log(rateSince(started))
       void worker.close()
     }
-  }, { ...server, concurrency: 50 })
+  }
+  const options = { ...server, concurrency: 50 }
+  const worker = type ? new TypedWorker('jobs', [type.handle(handle)], options) : new Worker('jobs', handle, options)
 }
 
 function* mails() {

@@ -41,7 +41,7 @@ describe('the format', concurrently, () => {
     for (const type of ['', 'a b', 'a\n', 'a\u00a0', 'a\u0085', 'a\x7f', 1]) {
       await assert.rejects(addTypedJob(queue, type, 1), /the type must be/)
     }
-    for (const data of [undefined, NaN, [Infinity], { set: new Set() }, () => {}]) {
+    for (const data of [undefined, NaN, [Infinity], { at: new Date(NaN) }, { set: new Set() }, () => {}]) {
       await assert.rejects(addTypedJob(queue, 'mail', data, { unique: 'u' }), /the data must be a JSON value/)
     }
     for (const [options, message] of [
@@ -57,6 +57,14 @@ describe('the format', concurrently, () => {
       await assert.rejects(addTypedJob(queue, 'mail', 1, options), message)
     }
     assert.equal(await send('EXISTS', 'invalid'), 0)
+  })
+
+  test('has bytes as base64, at any depth', async t => {
+    const bytes = Buffer.from([0, 251, 255])
+    const data = [bytes, { view: new Uint8Array([7, ...bytes]).subarray(1) }, new Uint8Array(bytes).buffer]
+    await addTypedJob(openQueue(t, 'bytes'), 'mail', data)
+    assert.deepEqual(await stored('bytes'), [['type', 'mail', 'data', '["APv/",{"view":"APv/"},"APv/"]']])
+    assert.equal(encodeResult(bytes), '"APv/"')
   })
 
   test('is parsed with exact integers', () => {

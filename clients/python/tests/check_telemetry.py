@@ -1,12 +1,14 @@
 """Runs apart from the other tests, because it needs the optional OpenTelemetry SDK."""
 
-from fixtures import Case, db, until
+from fixtures import Case, db, until, url
 from opentelemetry import metrics, trace
 from opentelemetry.sdk.metrics import MeterProvider
 from opentelemetry.sdk.metrics.export import InMemoryMetricReader
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
+
+import millrace
 
 spans = InMemorySpanExporter()
 measurements = InMemoryMetricReader()
@@ -46,6 +48,32 @@ class TelemetryTest(Case):
         self.assertEqual(point.attributes["messaging.operation.name"], "process")
         points = by_name["messaging.process.duration"].data.data_points
         self.assertEqual({each.attributes["messaging.consumer.group.name"] for each in points}, {"plain", "failing"})
+
+    async def test_typed_jobs_have_their_type_if_it_is_known(self) -> None:
+        mail = millrace.JobType[int, None]("mail")
+        spans.clear()
+        db.xadd(self.name, {"type": "newer", "data": "1"})
+        await mail.add_async(self.open(telemetry=True), 1)
+        self.serve(
+            millrace.TypedWorker(self.name, [mail.handle(lambda *_: None)], url=url, concurrency=1, telemetry=True)
+        )
+        await until(lambda: len(spans.get_finished_spans()) >= 3)
+        types = [span.attributes.get("messaging.job.type") for span in spans.get_finished_spans()[:3]]
+        self.assertEqual(types, ["mail", None, "mail"])
+        scopes = measurements.get_metrics_data().resource_metrics[0].scope_metrics
+        labels = {
+            (metric.name, point.attributes.get("messaging.job.type"), point.attributes.get("error.type"))
+            for scope in scopes
+            for metric in scope.metrics
+            for point in metric.data.data_points
+            if point.attributes.get("messaging.destination.name") == self.name and "lag" not in metric.name
+        }
+        want = {
+            ("messaging.client.operation.duration", "mail", None),
+            ("messaging.process.duration", "mail", None),
+            ("messaging.process.duration", None, "blameless"),
+        }
+        self.assertEqual(labels, want)
 
     async def test_trace_is_added_only_on_request_and_not_to_recurring_jobs(self):
         await self.queue.add({"n": 1})

@@ -7,6 +7,7 @@ import os
 import signal
 import sys
 import time
+from datetime import datetime, timedelta, timezone
 from typing import Any
 
 import millrace
@@ -16,6 +17,14 @@ own_queue: millrace.Queue  # of a worker, for the jobs that its handlers add
 
 def say(*words):
     os.write(1, (" ".join(map(str, words)) + "\n").encode(errors="replace"))
+
+
+class Unprintable(BaseException):
+    def __str__(self) -> str:
+        raise self
+
+    def __bool__(self) -> bool:
+        return False
 
 
 def begin(job):
@@ -30,6 +39,8 @@ def begin(job):
         raise millrace.RetryAfter(int(job.fields["ms"]) / 1000)
     if do == "cause":
         raise RuntimeError("boom") from OSError("root cause")
+    if do == "odd-error":
+        raise SystemExit if job.attempt == 1 else Unprintable
     if do == "successor":
         own_queue.add({**job.fields, "n": "successor", "do": "ok"}, id=job.fields["n"], delay=0.001)
     if do == "progress":
@@ -79,22 +90,46 @@ async def asynchronous(job):
     return end(job)
 
 
+def plain_step(fields: dict[str, str], job: millrace.Job) -> object:
+    job.fields = fields
+    return plain(job)
+
+
+async def asynchronous_step(fields: dict[str, str], job: millrace.Job) -> object:
+    job.fields = fields
+    return await asynchronous(job)
+
+
+def countdown(n: int, _: millrace.Job) -> int:
+    if n > 0:
+        millrace.JobType("countdown").add(own_queue, n - 1, id="countdown", delay=(n - 2) / 1000)
+    return n
+
+
+def native(*_: object) -> object:
+    moment = datetime(2030, 1, 2, 4, 4, 5, 678_000, timezone(timedelta(hours=1)))
+    return {"bytes": bytes([0, 251, 255]), "time": moment, "number": 2**53 + 1}
+
+
+TYPES: dict[str, Any] = {
+    "echo": lambda data, _: data,
+    "increment": lambda n, _: n + 1,
+    "countdown": countdown,
+    "native": native,
+    "step": plain_step,
+}
+
+
 def plain_typed(job: millrace.Job) -> object:
     typed = millrace.parse_typed_job(job)
-    if typed.type == "step":
-        job.fields = typed.data
-        return millrace.encode_result(plain(job))
-    if typed.type == "countdown" and typed.data > 0:
-        millrace.add_typed_job(own_queue, "countdown", typed.data - 1, id="countdown", delay=(typed.data - 2) / 1000)
-    return millrace.encode_result(typed.data + 1 if typed.type == "increment" else typed.data)
+    return millrace.encode_result(TYPES[typed.type](typed.data, job))
 
 
 async def asynchronous_typed(job: millrace.Job) -> object:
     typed = millrace.parse_typed_job(job)
     if typed.type != "step":
         return plain_typed(job)
-    job.fields = typed.data
-    return millrace.encode_result(await asynchronous(job))
+    return millrace.encode_result(await asynchronous_step(typed.data, job))
 
 
 def print_spans():
@@ -128,35 +163,56 @@ def seconds(ms):
     return None if ms is None else ms / 1000
 
 
+def typed_worker(options: dict[str, Any], limits: dict[str, Any], shared: dict[str, Any]) -> millrace.TypedWorker:
+    step = asynchronous_step if options.get("handler") == "async" else plain_step
+    handlers = [millrace.JobType(name, **limits).handle(run) for name, run in (TYPES | {"step": step}).items()]
+    strict = millrace.JobType("strict", **limits | {"max_attempts": 2}, timeout=seconds(options.get("timeoutMs")))
+    assert shared.pop("group") == "workers"
+    prioritized = "priorityBy" in options
+    return millrace.TypedWorker(options["stream"], [*handlers, strict.handle(step)], **shared, prioritized=prioritized)
+
+
+def new_worker(options: dict[str, Any], connected: dict[str, Any]) -> millrace.Worker | millrace.TypedWorker:
+    limits = {}
+    if "maxAttempts" in options:
+        limits["max_attempts"] = options["maxAttempts"]
+    if "backoffMs" in options:
+        limits["backoff"] = tuple(map(seconds, options["backoffMs"]))
+    rate, filter = options.get("rate"), options.get("filter")
+    max_age = seconds(options.get("retentionMaxAgeMs"))
+    shared = connected | {
+        "concurrency": options.get("concurrency", 1),
+        "drain": seconds(options.get("drainMs", 25000)),
+        "on_ready": lambda: say("READY"),
+        "ack_wait": seconds(options.get("ackWaitMs")),
+        "history": seconds(options.get("historyMs")),
+        "rate": rate and (rate[0], seconds(rate[1])),
+        "per_shard": options.get("perShard"),
+        "retention": max_age and millrace.Retention(max_age=max_age),
+    }
+    if options.get("typed") and not options.get("parses"):
+        return typed_worker(options, limits, shared)
+    in_thread, in_loop = (plain_typed, asynchronous_typed) if options.get("typed") else (plain, asynchronous)
+    return millrace.Worker(
+        options["stream"],
+        in_loop if options.get("handler") == "async" else in_thread,
+        **shared,
+        **limits,
+        order_by=options.get("orderBy"),
+        batch=options.get("batch"),
+        exclusive=options.get("exclusive"),
+        timeout=seconds(options.get("timeoutMs")),
+        priority_by=options.get("priorityBy"),
+        fair_by=options.get("fairBy"),
+        filter=filter and {"keep": "keep", "unset": {}}.get(filter, {"customer": filter}),
+    )
+
+
 def work(options):
     global own_queue
     connected = connection(options)
     own_queue = millrace.Queue(options["stream"], **connected)
-    backoff = options.get("backoffMs")
-    rate = options.get("rate")
-    max_age = seconds(options.get("retentionMaxAgeMs"))
-    in_thread, in_loop = (plain_typed, asynchronous_typed) if options.get("typed") else (plain, asynchronous)
-    millrace.Worker(
-        options["stream"],
-        in_loop if options.get("handler") == "async" else in_thread,
-        **connected,
-        concurrency=options.get("concurrency", 1),
-        drain=seconds(options.get("drainMs", 25000)),
-        on_ready=lambda: say("READY"),
-        ack_wait=seconds(options.get("ackWaitMs")),
-        max_attempts=options.get("maxAttempts"),
-        backoff=backoff and (seconds(backoff[0]), seconds(backoff[1])),
-        order_by=options.get("orderBy"),
-        batch=options.get("batch"),
-        exclusive=options.get("exclusive"),
-        history=seconds(options.get("historyMs")),
-        timeout=seconds(options.get("timeoutMs")),
-        priority_by=options.get("priorityBy"),
-        fair_by=options.get("fairBy"),
-        rate=rate and (rate[0], seconds(rate[1])),
-        per_shard=options.get("perShard"),
-        retention=max_age and millrace.Retention(max_age=max_age),
-    ).run()
+    new_worker(options, connected).run()
     say("CLOSED")
 
 
@@ -175,18 +231,18 @@ class InThreads:
 
 
 async def add_typed(queue: millrace.AsyncQueue | InThreads, request: dict[str, Any]) -> str:
-    job = request["type"], json.loads(request["data"])
+    kind, data = millrace.JobType(request["type"]), json.loads(request["data"])
     options = {name: request.get(name) for name in ("id", "key", "unique", "priority")}
     options["delay"] = seconds(request.get("delayMs"))
     if isinstance(queue, InThreads):
-        return millrace.add_typed_job(queue.queue, *job, **options)
-    return await millrace.add_typed_job_async(queue, *job, **options)
+        return kind.add(queue.queue, data, **options)
+    return await kind.add_async(queue, data, **options)
 
 
 async def typed_result(queue: millrace.AsyncQueue | InThreads, id: str) -> object:
     if isinstance(queue, InThreads):
-        return millrace.typed_result(queue.queue, id)
-    return await millrace.typed_result_async(queue, id)
+        return millrace.JobType("any").result(queue.queue, id)
+    return await millrace.JobType("any").result_async(queue, id)
 
 
 async def answer(queue, request, timeout):
@@ -238,6 +294,8 @@ def add(options):
             say("OK", f"!{error.job.state}")
         except millrace.ResultDroppedError:
             say("OK", "!dropped")
+        except millrace.NoHistoryError:
+            say("OK", "!no history")
         except millrace.UnknownOutcomeError:
             say("UNKNOWN")
         except Exception as error:

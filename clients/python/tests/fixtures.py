@@ -121,7 +121,9 @@ class Case(unittest.IsolatedAsyncioTestCase):
         return queue
 
     def work(self, handler, name=None, **options):
-        worker = millrace.Worker(name or self.name, handler, **{"url": url} | options)
+        return self.serve(millrace.Worker(name or self.name, handler, **{"url": url} | options))
+
+    def serve(self, worker):
         self.addAsyncCleanup(asyncio.wait_for, asyncio.create_task(worker.serve()), 60)
         self.addCleanup(worker.stop, 0)
         return worker

@@ -3,6 +3,7 @@
     speed.py <millrace | the name of a Celery pool> jobs host:port
 
 For Millrace it prints a rate for plain handlers, and one for async handlers. Celery has only the former.
+With TYPED=1 in the environment, it measures a TypedWorker.
 """
 
 import asyncio
@@ -20,25 +21,32 @@ library, jobs, url = sys.argv[1], int(sys.argv[2]), f"redis://{sys.argv[3]}"
 def measure_millrace(stream, is_async):
     import millrace
 
+    kind = millrace.JobType("job") if os.environ.get("TYPED") else None
+
     async def add():
         queue = millrace.AsyncQueue(stream, url=url)
         for added in range(0, jobs, 500):
-            await asyncio.gather(*(queue.add({"number": n}) for n in range(added, min(added + 500, jobs))))
+            batch = ({"number": n} for n in range(added, min(added + 500, jobs)))
+            await asyncio.gather(*(kind.add_async(queue, job) if kind else queue.add(job) for job in batch))
         await queue.close()
 
-    def handle(job):
+    def handle(*_):
         call = next(calls)
         if call in (1, jobs):
             times.append(time.monotonic())
         if call == jobs:
             worker.stop()
 
-    async def handle_async(job):
-        handle(job)
+    async def handle_async(*_):
+        handle()
 
     asyncio.run(add())
     calls, times = itertools.count(1), []
-    worker = millrace.Worker(stream, handle_async if is_async else handle, url=url, concurrency=50)
+    handler = handle_async if is_async else handle
+    if kind:
+        worker = millrace.TypedWorker(stream, [kind.handle(handler)], url=url, concurrency=50)
+    else:
+        worker = millrace.Worker(stream, handler, url=url, concurrency=50)
     worker.run()
     return jobs / (times[1] - times[0])
 

@@ -112,6 +112,15 @@ class ConnectionTest(Case):
         self.assertFalse(await self.open(url=proxy.url).cancel("none"))
         self.assertGreaterEqual(len(proxy.clients), 4)
 
+    async def test_outcome_is_unknown_if_the_cluster_is_down_after_a_lost_reply(self) -> None:
+        def fail(reply: bytes) -> bytes | None:
+            return faults.pop(0) if re.fullmatch(rb"\$\d+\r\n\d+-\d+\r\n", reply) else reply
+
+        faults = [None, b"-CLUSTERDOWN no quorum\r\n", b"-OOM full\r\n"]
+        with self.assertRaises(millrace.UnknownOutcomeError):
+            await self.open(url=self.proxy(on_reply=fail).url).add({"n": 1})
+        self.assertEqual((faults, db.xlen(self.name)), ([], 1))
+
     async def test_cancelled_add_leaves_no_reply_for_the_next(self):
         for steps in range(10):
             adding = asyncio.create_task(self.queue.add({"n": "cancelled"}))

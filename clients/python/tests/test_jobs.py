@@ -19,9 +19,45 @@ class ResultTest(Case):
         values = [object(), "x" * 70_000, "x" * 20_000, None, "", 0, {"a": "é"}]
         ids = [await self.queue.add({"n": n}) for n in range(len(values))]
         self.work(handle, history=600, history_bytes=10_000, concurrency=10)
-        self.assertEqual([await self.result(id) for id in ids], [None] * 4 + ["", "0", '{"a":"é"}'])
+        for id in ids[:3]:
+            with self.assertRaises(millrace.ResultDroppedError):
+                await self.result(id)
+        self.assertEqual([await self.result(id) for id in ids[3:]], [None, "", "0", '{"a":"é"}'])
         self.assertEqual(sum("without its result" in line for line in self.log), 3)
         self.assertEqual(await self.queue.counts(), millrace.Counts(done=7))
+
+    async def test_wait_without_a_history_fails_while_its_job_is_unfinished(self) -> None:
+        running = await self.queue.add({"n": 1})
+        self.work(lambda job: job.cancelled.wait())
+        plain = millrace.Queue(self.name, url=url)
+        self.addCleanup(plain.close)
+        await until(lambda: plain.job(running).state == "running")
+        for id in running, plain.add({"n": 2}), plain.add({"n": 3}, delay=3600):
+            with self.assertRaises(millrace.NoHistoryError):
+                await self.result(id)
+            with self.assertRaises(millrace.NoHistoryError):
+                plain.result(id, timeout=60)
+
+    async def test_wait_lets_the_first_worker_set_the_history(self) -> None:
+        db.xgroup_create(self.name, "workers", 0, mkstream=True)
+        db.execute_command("XQ.SET", self.name, "GROUP", "workers", "ACKWAIT", 600_000)
+        requests = bytearray()
+        self.queue = self.open(url=self.proxy(on_request=lambda chunk: requests.extend(chunk) or chunk).url)
+        waiting = asyncio.create_task(self.result(await self.queue.add({"n": 1})))
+        await until(lambda: b"BLOCK" in requests or waiting.done())
+        self.work(lambda job: "sent", history=600)
+        self.assertEqual(await waiting, "sent")
+
+    async def test_status_can_have_fields_that_the_package_does_not_know(self) -> None:
+        def extend(reply: bytes) -> bytes:
+            attempts = b"$7\r\nearlier\r\n*1\r\n*3\r\n:1700000000000\r\n$1\r\nw\r\n$4\r\nboom\r\n"
+            if b"revision" not in reply:
+                return reply
+            count, _, rest = reply.partition(b"\r\n")
+            return b"*%d\r\n%b%b" % (int(count[1:]) + 2, rest, attempts)
+
+        id = await self.queue.add({"n": 1})
+        self.assertEqual((await self.open(url=self.proxy(on_reply=extend).url).job(id)).state, "waiting")
 
     async def test_denied_result_does_not_repeat_the_job(self):
         self.work(lambda job: "text", url=self.login("+@all -xq.ack"), history=600)

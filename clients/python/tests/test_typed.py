@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping
+from datetime import datetime, timezone
 from typing import Any
 
 from fixtures import Case, db, url
@@ -44,7 +45,7 @@ class FormatTest(Case):
         for type in ["", "a b", "a\n", "a\u00a0", "a\u0085", "a\x7f", 1]:
             with self.assertRaisesRegex(ValueError, "the type must be"):
                 await add_typed_job_async(self.queue, type, 1)
-        for data in [b"bytes", float("nan"), {"set": {1}}, "\udc80"]:
+        for data in [datetime(2030, 1, 2), float("nan"), {"set": {1}}, "\udc80"]:
             with self.assertRaisesRegex((TypeError, ValueError), "the data must be a JSON value"):
                 await add_typed_job_async(self.queue, "mail", data, unique="u")
         for options, message in [
@@ -61,6 +62,11 @@ class FormatTest(Case):
         with self.assertRaisesRegex(TypeError, "use add_typed_job_async"):
             add_typed_job(self.queue, "mail", 1)
         self.assertEqual(db.exists(self.name), 0)
+
+    async def test_bytes_are_base64_and_times_rfc_3339(self) -> None:
+        data = [b"\0\xfb\xff", {"at": datetime(2030, 1, 2, tzinfo=timezone.utc)}, bytearray(b"a")]
+        await add_typed_job_async(self.queue, "mail", data)
+        self.assertEqual(stored(self.name)[0]["data"], '["APv/",{"at":"2030-01-02T00:00:00+00:00"},"YQ=="]')
 
     def test_job_is_parsed(self) -> None:
         job = millrace.Job("1-0", {"type": "mail", "data": '"text"', "key": "k", "priority": "0"}, 1)

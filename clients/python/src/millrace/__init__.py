@@ -4,13 +4,14 @@ import pkgutil
 
 from ._address import Sentinel
 from ._bulk import AddManyError
+from ._history import NoHistoryError
 from ._job import Job, PermanentError, RetryAfter
+from ._job_type import JobType, TypedHandler
 from ._queue import AsyncQueue, Queue
 from ._sender import UnknownOutcomeError
 from ._settings import Retention
-from ._status import Counts, JobFailedError, JobStatus
+from ._status import Counts, JobFailedError, JobStatus, ResultDroppedError
 from ._typed import (
-    ResultDroppedError,
     TypedJob,
     add_typed_job,
     add_typed_job_async,
@@ -19,6 +20,7 @@ from ._typed import (
     typed_result,
     typed_result_async,
 )
+from ._typed_worker import TypedWorker
 from ._worker import Worker
 
 __all__ = [
@@ -28,13 +30,17 @@ __all__ = [
     "Job",
     "JobFailedError",
     "JobStatus",
+    "JobType",
+    "NoHistoryError",
     "PermanentError",
     "Queue",
     "ResultDroppedError",
     "Retention",
     "RetryAfter",
     "Sentinel",
+    "TypedHandler",
     "TypedJob",
+    "TypedWorker",
     "UnknownOutcomeError",
     "Worker",
     "add_typed_job",

@@ -112,7 +112,7 @@ class Consumer:
         deadline = time.monotonic() + GRACE
         await asyncio.wait([fetching, *self._lanes.tasks], timeout=GRACE)
         for lease in self._leases.held.values():
-            log.warning("job %s has no stored result, and is redelivered after ack_wait", lease.job.id)
+            log.warning("%s has no stored result, and is redelivered after ack_wait", lease)
             lease.lost = True
         with contextlib.suppress(redis.RedisError, asyncio.TimeoutError):
             await asyncio.wait_for(self._group.leave(), deadline - time.monotonic())

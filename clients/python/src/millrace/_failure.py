@@ -5,9 +5,10 @@ import logging
 import re
 import sys
 import traceback
+from dataclasses import dataclass
 
-from ._job import Job, PermanentError, RetryAfter
-from ._resp import Command
+from ._job import Job, RetryAfter
+from ._policy import AttemptsUsedUp, Policy, UnknownType
 
 MAX_TEXT_BYTES = 4096
 MAX_SUMMARY_BYTES = 1000
@@ -24,21 +25,30 @@ class HandlerTimeout(Exception):
     """Its cause is what the cancelled handler has raised."""
 
 
+@dataclass(frozen=True)
 class Failure:
     """The arguments of XQ.NACK."""
 
-    def __init__(self, error: BaseException) -> None:
-        self.mode = "FATAL" if isinstance(error, PermanentError) else "FAIL"
-        self.options: Command = ["ERROR", describe(error)]
-        if isinstance(error, RetryAfter) and hasattr(error, "delay_ms"):  # a subclass can omit the constructor
-            self.options = ["DELAY", error.delay_ms, *self.options]
+    mode: str
+    delay_ms: int | None
+    text: str
+    keeps_error: bool
+    """No handler has run, so the error of the previous attempt is a better text."""
 
 
-def log_failure(job: Job, error: BaseException) -> None:
-    if not isinstance(error, RetryAfter):
+def failure_of(error: BaseException, job: Job, policy: Policy, group_limit: int) -> Failure:
+    mode, delay_ms = policy.nack(error, job.attempt, group_limit)
+    text = str(error) if policy.max_attempts == 0 else describe(error)
+    return Failure(mode, delay_ms, text, isinstance(error, AttemptsUsedUp))
+
+
+def log_failure(job: Job, policy: Policy, error: BaseException) -> None:
+    if isinstance(error, UnknownType):
+        log.warning("job %s is returned to the queue: %s", job.id, error)
+    elif not isinstance(error, RetryAfter):
         with contextlib.suppress(Exception):  # from a hook of the error, such as __getattr__
             details = (type(error), error, error.__traceback__)
-            log.warning("job %s failed in attempt %d", job.id, job.attempt, exc_info=details)
+            log.warning("%s failed in attempt %d", policy.describe(job), job.attempt, exc_info=details)
 
 
 def drop_frames(error: BaseException) -> None:

@@ -12,28 +12,33 @@ import redis
 
 from ._address import Address
 from ._errors import code, is_missing, is_transient, name_key
+from ._group_info import GroupInfo, parse_group_info
 from ._job import Job, check_name, decode
 from ._link import Link
 from ._resp import Command, checked, pairs
-from ._settings import Settings, parse_settings
+from ._settings import DEFAULT_CONSUMER_IDLE, Settings
+from ._typed_group import TypedGroup
 
 log = logging.getLogger("millrace")
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
-DEFAULT_CONSUMER_IDLE_MS = 3_600_000
 MAX_READ_BYTES = 1 << 20
 PENDING_PAGE = 1000
 MISSING_GROUP = "millrace-settings-check"  # the server checks permissions and settings before it reports NOGROUP
+
+_UNREPORTED = (b"timed out: not acknowledged", b"abandoned:")  # the errors of attempts whose worker has reported none
 
 
 class Group:
     """Reads, results and heartbeats use separate connections, so none waits for another."""
 
-    def __init__(self, stream: str, name: str, settings: Settings, address: Address) -> None:
+    def __init__(self, stream: str, name: str, settings: Settings, address: Address, typed: TypedGroup | None) -> None:
+        """typed supplies the settings that a worker of typed jobs does not name."""
         self._stream = check_name("the name of the queue", stream)
         self._name = check_name("group", name)
         self._settings = settings
+        self._typed = typed
         self._consumer = f"{socket.gethostname()}-{os.getpid()}-{uuid.uuid4().hex[:8]}"
         self._reads = Link(address, size=1)
         self._results = Link(address, size=8)
@@ -42,7 +47,8 @@ class Group:
         has_hash_tag = re.match(r"[^{]*\{[^}]+\}", stream)
         self._dead_letter = f"{stream}.dead" if has_hash_tag else f"{{{stream}}}.dead"
         self._is_creating = False  # also while an outage interrupts join
-        self._stream_settings: dict[bytes, list[bytes]] = {}
+        self._has_joined = False
+        self._rechecks_limit = False
         self._key_field = "key"  # on a topic, its KEY
         self._has_priorities = False
         self.ack_wait = 0.0
@@ -58,35 +64,51 @@ class Group:
         """Creates the group if it is missing, and sets the named settings."""
         created = False
         try:
-            try:
-                is_new = await self.load_rules()
-            except redis.ResponseError as error:
-                if not is_missing(error):
-                    raise
+            info = await self._describe()
+            if not info.exists:
                 self._is_creating = True
-                created = await self._create()
-                is_new = await self.load_rules()
-            if not self.ack_wait and not self._settings.names_ack_wait and not is_new:
-                raise ValueError(f"group {self._name!r} of {self._stream!r} is not a work queue: pass ack_wait")
-            if options := self._changes(is_queue=self.ack_wait > 0):
+                created = await self._create(info)
+                info = await self._describe()
+            options = self._changes(info)
+            if not self._settings.retention and self._typed and self._typed.deletes_finished(info):
+                # This comes first, so that a crash cannot skip it.
+                await self._reads.call(["XQ.ALTER", self._stream, "MAXLEN", 0, "ACKED"])
+            if options:
                 await self._alter(self._name, options)
-                created = False
-                await self.load_rules()
             created = False
             self._is_creating = False
             if self._settings.retention:
-                await self._alter_stream()
+                await self._alter_stream(info)
+            await self.load_rules()
         except redis.ResponseError as error:
             name_key(error, self._stream)
             if created and not is_transient(error):  # a conflict with COMPACTBY is not checked in advance
                 left = f"group {self._name!r} of {self._stream!r} was created without its settings"
                 error.args = (f"{error}; {left}: correct them, or delete the group",)
             raise
+        if self._has_joined:
+            log.error(
+                "group %r of %r was deleted, and has been created again: "
+                "finished jobs that are still in the stream run again",
+                self._name,
+                self._stream,
+            )
+        self._has_joined = self._rechecks_limit = True
 
-    async def _create(self) -> bool:
+    async def _describe(self) -> GroupInfo:
+        """Unlike load_rules, this sees the other groups too."""
+        try:
+            reply = await self._rules.call(["XQ.INFO", self._stream])
+        except redis.ResponseError as error:
+            if not is_missing(error):
+                raise
+            reply = []
+        return parse_group_info(reply, self._name)
+
+    async def _create(self, info: GroupInfo) -> bool:
         """Creates the group if the server accepts its settings. Returns False if another client was first."""
         try:
-            await self._alter(MISSING_GROUP, self._changes(is_queue=False))
+            await self._alter(MISSING_GROUP, self._changes(info))
         except redis.ResponseError as error:
             if not is_missing(error):
                 raise
@@ -98,8 +120,8 @@ class Group:
             return False
         return True
 
-    async def _alter_stream(self) -> None:
-        options, skipped = self._settings.retention_for(self._stream_settings)
+    async def _alter_stream(self, info: GroupInfo) -> None:
+        options, skipped = self._settings.retention_for(info.stream_settings)
         if skipped:
             log.warning(
                 "stream %r is compacted, so retention skips %s, which would delete the latest values of keys; "
@@ -120,29 +142,48 @@ class Group:
                 error.args = (f"{error}: the worker also needs write access to the dead-letter queue {dead!r}",)
             raise
 
-    def _changes(self, is_queue: bool) -> Command:
-        """Returns the options of XQ.ALTER."""
-        options = self._settings.options(self._dead_letter)
-        if self._is_creating and not is_queue and not self._settings.names_consumer_idle:
-            options = ["CONSUMERIDLE", DEFAULT_CONSUMER_IDLE_MS, *options]
-        return options if is_queue or self._settings.names_ack_wait else ["ACKWAIT", DEFAULT_ACK_WAIT_MS, *options]
+    def _changes(self, info: GroupInfo) -> Command:
+        """Returns the options of XQ.ALTER. Raises ValueError if the worker must not join the group."""
+        group = f"group {self._name!r} of {self._stream!r}"
+        is_queue = b"ACKWAIT" in info.settings
+        if not is_queue and info.used and "ack_wait" not in self._settings.named:
+            raise ValueError(f"{group} is not a work queue: pass ack_wait")
+        if b"FILTER" in info.settings and "filter" not in self._settings.named:
+            raise ValueError(
+                f"{group} has a FILTER, which skips jobs; "
+                "set the option filter to its patterns, to 'keep', or to {} to remove it"
+            )
+        defaults: dict[str, object] = {}
+        if not is_queue:
+            defaults["ack_wait"] = DEFAULT_ACK_WAIT_MS / 1000
+            defaults["consumer_idle"] = DEFAULT_CONSUMER_IDLE if self._is_creating else None
+        if self._typed:
+            defaults |= self._typed.settings_for(info)
+        return self._settings.options(defaults, self._dead_letter_of(info))
 
-    async def load_rules(self) -> bool:
-        """Reads the settings that concern a worker. Returns whether the group has never delivered a job."""
-        stream = pairs(await self._rules.call(["XQ.INFO", self._stream, self._name]))
-        self._stream_settings = dict(parse_settings(stream[b"settings"]))
-        info = pairs(stream[b"groups"][0])
-        settings = dict(parse_settings(info[b"settings"]))
-        self.ack_wait = int(settings.get(b"ACKWAIT", [0])[0]) / 1000
+    def _dead_letter_of(self, info: GroupInfo) -> str:
+        return decode(info.settings[b"DEADLETTER"][1]) if b"DEADLETTER" in info.settings else self._dead_letter
+
+    async def load_rules(self) -> None:
+        """Reads the settings that concern a worker."""
+        info = parse_group_info(await self._rules.call(["XQ.INFO", self._stream, self._name]), self._name)
+        settings = info.settings
+        self.ack_wait = info.number(b"ACKWAIT") / 1000
         self.order_by = decode(settings[b"ORDERBY"][0]) if b"ORDERBY" in settings else None
         self.sequential = b"EXCLUSIVE" in settings and self.order_by is None
-        self._key_field = decode(stream.get(b"key") or b"key")
+        self._key_field = info.key_field or "key"
         self._has_priorities = settings.get(b"PRIORITYBY", [b""])[0] == b"priority"
-        self.max_attempts = int(settings.get(b"DEADLETTER", [0])[0])
+        self.max_attempts = info.number(b"DEADLETTER")
         self.has_history = b"HISTORY" in settings
-        if b"DEADLETTER" in settings:
-            self._dead_letter = decode(settings[b"DEADLETTER"][1])
-        return not info[b"deliveries"] and not info[b"pending"]
+        if self._rechecks_limit:
+            await self._raise_limit(info)
+            self._rechecks_limit = False
+
+    async def _raise_limit(self, info: GroupInfo) -> None:
+        """A worker that has started at the same time may have stored a lower one. Later changes are the operator's."""
+        if self._typed and (attempts := self._typed.raised_limit(info)):
+            await self._alter(self._name, ["DEADLETTER", attempts, self._dead_letter_of(info)])
+            self.max_attempts = attempts
 
     def sort_conflict(self, job: Job) -> str | None:
         """Describes why the group would ignore the key or priority of a typed job, if so.
@@ -184,9 +225,11 @@ class Group:
         words = [word for id in ids for word in (id, "")]
         await self._results.call(["XQ.ACK", self._stream, self._name, *words, "DROPPED"])
 
-    async def last_errors(self, ids: Sequence[str]) -> list[bytes | None]:
+    async def reported_errors(self, ids: Sequence[str]) -> list[bytes | None]:
+        """Returns the error of each job's previous attempt, if its worker has reported one."""
         replies = await self._reads.call_all([["XQ.JOB", self._stream, self._name, id] for id in ids])
-        return [pairs(checked(reply))[b"error"] for reply in replies]
+        errors = [pairs(checked(reply))[b"error"] for reply in replies]
+        return [None if text is None or text.startswith(_UNREPORTED) else text for text in errors]
 
     async def set_progress(self, texts: dict[str, bytes]) -> None:
         touch: Command = ["XQ.TOUCH", self._stream, self._name, self._consumer, "IDS", 1]

@@ -11,8 +11,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from ._connection import resolve
-from ._failure import Failure, HandlerTimeout, drop_frames, log_failure
+from ._failure import Failure, HandlerTimeout, drop_frames, failure_of, log_failure
 from ._job import Job
+from ._policy import Policy
 from ._running import running
 from ._telemetry import Operation, Telemetry
 
@@ -36,6 +37,8 @@ class Outcome:
 @dataclass(slots=True, eq=False)
 class _Call:
     job: Job
+    policy: Policy
+    group_limit: int
     outcome: asyncio.Future[Outcome]
     operation: Operation | None
     context: contextvars.Context
@@ -50,11 +53,9 @@ class _Call:
 class Runner:
     """Uses daemon threads: those of concurrent.futures would keep a process with a stuck handler from exiting."""
 
-    def __init__(self, handler: Handler, timeout: float | None, telemetry: Telemetry | None) -> None:
-        self._handler = handler
-        self._timeout = timeout
+    def __init__(self, policy_of: Callable[[Job], Policy], telemetry: Telemetry | None) -> None:
+        self.policy_of = policy_of
         self._telemetry = telemetry
-        self._is_async = inspect.iscoroutinefunction(handler)
         self._queue: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
         self._threads = 0
         self._busy_threads = 0
@@ -63,14 +64,15 @@ class Runner:
         self.stuck = 0  # handlers that still run after their timeout and the grace period
         self.slot_freed = asyncio.Event()
 
-    def run(self, job: Job) -> asyncio.Future[Outcome]:
+    def run(self, job: Job, policy: Policy, group_limit: int) -> asyncio.Future[Outcome]:
+        """group_limit is that of DEADLETTER, or 0."""
         loop = asyncio.get_running_loop()
-        operation = self._telemetry.process(job) if self._telemetry else None
-        call = _Call(job, loop.create_future(), operation, contextvars.copy_context())
+        operation = self._telemetry.process(job, policy.type) if self._telemetry else None
+        call = _Call(job, policy, group_limit, loop.create_future(), operation, contextvars.copy_context())
         self._calls[job] = call
-        if self._timeout is not None:
-            call.timer = loop.call_later(self._timeout, self._time_out, call)
-        if self._is_async:
+        if policy.timeout is not None:
+            call.timer = loop.call_later(policy.timeout, self._time_out, call)
+        if policy.is_async:
             self._start_task(call)
         else:
             self._start_in_thread(call)
@@ -104,7 +106,7 @@ class Runner:
         if call.operation:
             call.operation.activate()
         try:
-            value = self._handler(call.job) if self._is_async else call.value
+            value = call.policy.handler(call.job) if call.policy.is_async else call.value
             call.value = await value if inspect.isawaitable(value) else value
         except BaseException as error:  # including SystemExit, which must not end the other jobs
             if call.outcome.cancelled():  # the worker has ended
@@ -132,7 +134,7 @@ class Runner:
         if call.operation:
             call.operation.activate()
         try:
-            call.value = self._handler(call.job)
+            call.value = call.policy.handler(call.job)
             if inspect.isgenerator(call.value) or inspect.isasyncgen(call.value):
                 raise TypeError("the handler is a generator, so its body has not run")
         except BaseException as error:
@@ -151,14 +153,16 @@ class Runner:
         self.cancel(call.job)
 
     def _abandon(self, call: _Call) -> None:
-        log.error("the handler of job %s ignores its timeout, and keeps its slot until it ends", call.job.id)
+        log.error(
+            "the handler of %s ignores its timeout, and keeps its slot until it ends", call.policy.describe(call.job)
+        )
         call.timed_out = True
         call.abandoned = True
         self.stuck += 1
-        self._conclude(call, self._timeout_error(None))
+        self._conclude(call, self._timeout_error(call, None))
 
-    def _timeout_error(self, cause: BaseException | None) -> HandlerTimeout:
-        error = HandlerTimeout(f"timed out after {self._timeout:g} s")
+    def _timeout_error(self, call: _Call, cause: BaseException | None) -> HandlerTimeout:
+        error = HandlerTimeout(f"timed out after {call.policy.timeout:g} s")
         error.__cause__ = cause
         return error
 
@@ -170,7 +174,7 @@ class Runner:
             self.stuck -= 1
             self.slot_freed.set()
         elif call.timed_out and call.error is not None:
-            self._conclude(call, self._timeout_error(call.error))
+            self._conclude(call, self._timeout_error(call, call.error))
         else:
             self._conclude(call, call.error)
         if call.error is not None:
@@ -182,8 +186,9 @@ class Runner:
         elif call.job.cancelled.is_set() and not call.timed_out:
             outcome = Outcome()
         else:
-            log_failure(call.job, error)
-            outcome = Outcome(failure=Failure(error))
+            log_failure(call.job, call.policy, error)
+            outcome = Outcome(failure=failure_of(error, call.job, call.policy, call.group_limit))
         resolve(call.outcome, outcome)
         if call.operation:
-            call.operation.end_attempt(error, is_counted=outcome.failure is not None)
+            is_counted = outcome.failure is not None and outcome.failure.mode != "SILENT"
+            call.operation.end_attempt(error, is_counted)

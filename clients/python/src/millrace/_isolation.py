@@ -16,16 +16,13 @@ from ._gate import gate
 from ._group import Group
 from ._lanes import Lane, Lanes
 from ._leases import Lease
-from ._results import Results
+from ._results import DENIED_PAUSE, Results
 
 PATIENCE = 30.0
 POLL_INTERVAL = 0.05  # the workers of a process share no event loop
 MAX_RELEASES = 3
 MAX_COUNTED = 1000
 POSTPONE_MS = 1000
-ASK_AGAIN_AFTER = 300.0
-
-_UNREPORTED = (b"timed out: not acknowledged", b"abandoned:")
 
 
 class Isolation:
@@ -117,14 +114,15 @@ class Isolation:
         self._lanes.start([lane for lane in lanes if suspects.isdisjoint(lane)])
 
     async def _find_suspects(self, leases: list[Lease]) -> set[Lease]:
+        limit = self._group.max_attempts
         unexplained = [lease for lease in leases if not self._results.follows_own_failure(lease.job)]
-        last = [lease for lease in unexplained if 2 <= self._group.max_attempts <= lease.job.attempt]
+        last = [lease for lease in unexplained if 2 <= lease.policy.last_attempt(limit) <= lease.job.attempt]
         if not last or time.monotonic() < self._may_ask_at:
             return set(last)
         try:
-            errors = await self._group.last_errors([lease.job.id for lease in last])
+            errors = await self._group.reported_errors([lease.job.id for lease in last])
         except redis.RedisError as error:
             if code(error) == "NOPERM":
-                self._may_ask_at = time.monotonic() + ASK_AGAIN_AFTER
+                self._may_ask_at = time.monotonic() + DENIED_PAUSE
             return set(last)
-        return {lease for lease, text in zip(last, errors, strict=True) if text is None or text.startswith(_UNREPORTED)}
+        return {lease for lease, text in zip(last, errors, strict=True) if text is None}

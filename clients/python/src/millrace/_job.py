@@ -11,7 +11,7 @@ from typing import Any
 MAX_DELAY_MS = 30 * 86_400_000  # the longest ACKWAIT, and the longest DELAY of XQ.NACK
 MAX_PROGRESS_BYTES = 1024
 
-JSON = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False)
+_JSON = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False)
 _BINARY = (bytes, bytearray, memoryview)
 
 Duration = float | timedelta
@@ -110,7 +110,7 @@ def encode(value: object) -> bytes:
     if isinstance(value, _BINARY):
         return bytes(value)
     if not isinstance(value, str):
-        value = JSON.encode(value)
+        value = _JSON.encode(value)
     return value.encode(errors="surrogateescape")
 
 

@@ -91,7 +91,7 @@ class Lanes:
         while rest and not self.stopping and not rest[0].job.cancelled.is_set() and (owns_gate or gate.is_open()):
             rest[0].job._on_progress = self._progress.report
             rest[0].job._sort_conflict = self._group.sort_conflict(rest[0].job)
-            outcome = await self._runner.run(rest[0].job)
+            outcome = await self._runner.run(rest[0].job, rest[0].policy, self._group.max_attempts)
             rest[0].job._sort_conflict = None
             if rest[0].job._refused:
                 break

@@ -12,6 +12,7 @@ from ._errors import SettingsError, code
 from ._group import Group
 from ._handler import Runner
 from ._job import Job
+from ._policy import Policy
 
 log = logging.getLogger("millrace")
 
@@ -19,9 +20,13 @@ log = logging.getLogger("millrace")
 @dataclass(eq=False)
 class Lease:
     job: Job
+    policy: Policy
     renewed: float
     lost: bool = False  # another delivery has replaced this one, so no result is reported
     revoked: bool = False  # the server has rejected a heartbeat: the job was aborted, or taken back
+
+    def __str__(self) -> str:
+        return self.policy.describe(self.job)
 
 
 class Leases:
@@ -37,7 +42,7 @@ class Leases:
         if earlier := self.held.get(job.id):
             earlier.lost = True
             self._runner.cancel(earlier.job)
-        lease = self.held[job.id] = Lease(job, time.monotonic())
+        lease = self.held[job.id] = Lease(job, self._runner.policy_of(job), time.monotonic())
         return lease
 
     def forget(self, lease: Lease) -> None:
@@ -93,7 +98,7 @@ class Leases:
     def _cancel_overdue(self) -> None:
         for lease in self.held.values():
             if 0 < self._group.ack_wait < time.monotonic() - lease.renewed and not lease.job.cancelled.is_set():
-                log.warning("cancelling job %s: no heartbeat has succeeded within ack_wait", lease.job.id)
+                log.warning("cancelling %s: no heartbeat has succeeded within ack_wait", lease)
                 self._runner.cancel(lease.job)
 
     async def _follow_rules(self) -> None:

@@ -11,12 +11,11 @@ from ._errors import is_missing, is_transient
 from ._job import decode
 from ._resp import pairs
 from ._sender import Sender
-from ._settings import parse_settings
+from ._settings import SORTS, parse_settings
 
 CACHED_FOR = 2.0
 INFO_TIMEOUT = 2.0  # on a topic, XQ.INFO waits for every shard, but XADD needs only one
 
-_SORTS = {b"ORDERBY", b"PRIORITYBY", b"FAIRBY"}
 _INDEXES = {b"UNIQUEBY", b"COMPACTBY"}
 _RESERVED = {"type", "data", "unique", "priority"}  # these fields of a typed job cannot hold its key
 
@@ -78,7 +77,7 @@ class Preflight:
         group = next((group for group in _groups(info) if decode(group[b"name"]) == self._group), None)
         if group is None:
             return
-        sort = _find_setting(group, _SORTS)
+        sort = _find_setting(group, SORTS)
         conflicts = group[b"consumers"] > 0 if sort is None else sort != needed
         if conflicts:
             raise self._unsupported(option, f"group {self._group!r} needs {needed}, but has {sort or 'no order'}")

@@ -27,20 +27,20 @@ from ._telemetry import load_telemetry, sending, with_trace
 
 LACKS_DEDUP_FOR = 60.0  # seconds for which a server that has rejected DEDUP is assumed to lack it
 
-_once = ContextVar("once", default=False)
+_job_type: ContextVar[str | None] = ContextVar("job_type", default=None)
 
 
 @contextmanager
-def adding_once() -> Iterator[None]:
-    """Makes the ID of a delayed job name no other job while the server knows this one.
+def adding_typed(type: str) -> Iterator[None]:
+    """Marks an add as that of a typed job. Its ID, if it is delayed, names no other job while the server knows it.
 
     It is not a keyword of add: add_typed_job calls the add of a subclass, which would reject one.
     """
-    token = _once.set(True)
+    token = _job_type.set(type)
     try:
         yield
     finally:
-        _once.reset(token)
+        _job_type.reset(token)
 
 
 def _recurrence(
@@ -110,13 +110,13 @@ class AsyncQueue:
             await self._write(["XQ.SCHEDULE", self.name, name, *recurrence, "*", *words], deadline)
             return name
         delay_ms = 0 if delay is None else delay_milliseconds(delay)
-        with sending(self._telemetry, 1) as trace:
+        with sending(self._telemetry, 1, _job_type.get()) as trace:
             entry: Command = ["*", *with_trace(words, trace)]
             due = time.monotonic() + delay_ms / 1000
             if id is not None and delay is not None and await self._add_deduplicated(name, due, entry, deadline):
                 return name
             if delay_ms:
-                await self._add_delayed(name, id is None or _once.get(), due, entry, deadline)
+                await self._add_delayed(name, id is None or bool(_job_type.get()), due, entry, deadline)
                 return name
             # Forked processes must not displace each other's IDs.
             producer = f"{self._producer}-{os.getpid()}" if id is None else SHARED_PRODUCER
@@ -188,7 +188,7 @@ class AsyncQueue:
         """DEDUP detects a repetition also after the due time. Returns False if the server is below level 9."""
         if time.monotonic() < self._lacks_dedup_until:
             return False
-        conditions: Command = ["DEDUP", "ONCE"] if _once.get() else ["DEDUP"]
+        conditions: Command = ["DEDUP", "ONCE"] if _job_type.get() else ["DEDUP"]
         if after := running_job(self.name):
             conditions = [*conditions, "EXCEPT", after]
         send = partial(self._schedule, name, conditions, due, entry)
@@ -284,9 +284,10 @@ class Queue:
         return run_blocking(self._queue.job(id))
 
     def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
-        """Waits until a job is done, also through outages, and returns its result. The worker needs history.
+        """Waits until a job is done, also through outages, and returns its result, or None if it has none.
 
-        Raises JobFailedError or TimeoutError.
+        Raises JobFailedError if the job ends otherwise, ResultDroppedError if its result was not stored,
+        NoHistoryError if the workers lack the option history, or TimeoutError.
         """
         return run_blocking(self._queue.result(id, timeout=timeout))
 

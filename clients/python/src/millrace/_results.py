@@ -13,11 +13,13 @@ from ._errors import backoff, code, is_transient, with_code
 from ._failure import Failure, summarize
 from ._group import Group
 from ._job import Job, encode
+from ._json import encode_json
 from ._leases import Lease
 from ._resp import Command
 
 MAX_RESULT_BYTES = 64 << 10
 MAX_FAILED = 10_000
+DENIED_PAUSE = 300.0  # for which an optional command is not sent after the server has denied it
 
 log = logging.getLogger("millrace")
 
@@ -37,20 +39,15 @@ def is_outage(error: BaseException) -> bool:
     return is_transient(error) or code(error) in {"MISCONF", "OOM"}
 
 
-def _report_dropped(id: str, reason: object) -> None:
-    log.warning("job %s is acknowledged without its result: %s", id, reason)
+def _report_dropped(lease: Lease, reason: object) -> None:
+    log.warning("%s is acknowledged without its result: %s", lease, reason)
 
 
-def _encode_result(id: str, value: object) -> bytes | Dropped:
-    result = value if isinstance(value, Dropped) else _encode_limited(value)
-    if isinstance(result, Dropped):
-        _report_dropped(id, result.reason)
-    return result
-
-
-def _encode_limited(value: object) -> bytes | Dropped:
+def _encode_limited(value: object, is_typed: bool) -> bytes | Dropped:
+    if isinstance(value, Dropped):
+        return value
     try:
-        result = encode(value)
+        result = encode(encode_json("the result", value) if is_typed else value)
     except Exception as error:
         return Dropped(summarize(error))
     if len(result) > MAX_RESULT_BYTES:
@@ -64,6 +61,7 @@ class Results:
         self._keeps_values = keeps_values
         self._batch: tuple[_Batch, asyncio.Task[None]] | None = None
         self._has_explained = False
+        self._may_mark_at = 0.0
         # The attempts that this worker has failed, oldest first, of jobs that have one attempt left.
         self._failed: dict[str, int] = {}
 
@@ -72,7 +70,7 @@ class Results:
         if self._batch is None:
             batch: _Batch = {}
             self._batch = (batch, asyncio.create_task(self._send_acks(batch)))
-        self._batch[0][lease] = _encode_result(lease.job.id, value) if self._keeps(value) else None
+        self._batch[0][lease] = None if value is None else self._encode(lease, value)
         return self._batch[1]
 
     def follows_own_failure(self, job: Job) -> bool:
@@ -87,30 +85,43 @@ class Results:
         await self._report(leases, lambda ids: self._group.nack("SILENT", ids, options), is_nack=True)
 
     async def fail(self, lease: Lease, failure: Failure) -> None:
-        if failure.mode == "FAIL" and lease.job.attempt + 1 == self._group.max_attempts:
-            self._failed[lease.job.id] = lease.job.attempt
+        job = lease.job
+        if failure.mode == "FAIL" and job.attempt + 1 == lease.policy.last_attempt(self._group.max_attempts):
+            self._failed[job.id] = job.attempt
             if len(self._failed) > MAX_FAILED:
                 del self._failed[next(iter(self._failed))]
-        await self._report([lease], lambda ids: self._group.nack(failure.mode, ids, failure.options), is_nack=True)
+        text: str | bytes = failure.text
+        if failure.keeps_error:
+            with contextlib.suppress(redis.RedisError):
+                text = (await self._group.reported_errors([job.id]))[0] or text
+        options: Command = ["ERROR", text] if failure.delay_ms is None else ["DELAY", failure.delay_ms, "ERROR", text]
+        await self._report([lease], lambda ids: self._group.nack(failure.mode, ids, options), is_nack=True)
 
-    def _keeps(self, value: object) -> bool:
-        """Without the option history, a handler may return its value by accident."""
-        if value is not None and not self._keeps_values and self._group.has_history and not self._has_explained:
+    def _encode(self, lease: Lease, value: object) -> bytes | Dropped | None:
+        """Without the option history, a handler may return its value by accident, so the value is dropped."""
+        if self._keeps_values:
+            result = _encode_limited(value, lease.policy.type is not None)
+            if isinstance(result, Dropped):
+                _report_dropped(lease, result.reason)
+            return result
+        if not self._group.has_history:
+            return None
+        if not self._has_explained:
             self._has_explained = True
             log.warning(
                 "the queue has a history, but this worker stores no results; "
                 "to store what its handler returns, set the option history"
             )
-        return self._keeps_values and value is not None
+        return Dropped("the worker lacks the option history")
 
     async def _send_acks(self, batch: _Batch) -> None:
         await asyncio.sleep(0)  # lets the jobs that have ended at the same time join
         self._batch = None
         results = {lease.job.id: result for lease, result in batch.items() if isinstance(result, bytes)}
-        with_values = {lease.job.id for lease, result in batch.items() if result is not None}
+        with_values = {lease.job.id: lease for lease, result in batch.items() if result is not None}
 
         async def send(ids: list[str]) -> None:
-            await self._store([id for id in ids if id in results], results)
+            await self._store([with_values[id] for id in ids if id in results], results)
             rest = [id for id in ids if id not in results]
             if await self._mark_dropped([id for id in rest if id in with_values]):
                 rest = [id for id in rest if id not in with_values]
@@ -121,30 +132,33 @@ class Results:
 
     async def _mark_dropped(self, ids: list[str]) -> bool:
         """Acknowledges jobs without their results. Returns False if the server rejects that."""
+        if not ids or time.monotonic() < self._may_mark_at:
+            return False
         try:
-            if ids:
-                await self._group.ack_as_dropped(ids)
+            await self._group.ack_as_dropped(ids)
         except redis.ResponseError as error:
             if is_transient(error):
                 raise
+            if code(error) == "NOPERM":
+                self._may_mark_at = time.monotonic() + DENIED_PAUSE
             return False
         return True
 
-    async def _store(self, ids: list[str], results: dict[str, bytes]) -> None:
+    async def _store(self, leases: list[Lease], results: dict[str, bytes]) -> None:
         """Acknowledges jobs with their results. Deletes from results those that the server rejects."""
-        if not ids:
+        if not leases:
             return
         try:
-            await self._group.ack_with_results({id: results[id] for id in ids})
+            await self._group.ack_with_results({lease.job.id: results[lease.job.id] for lease in leases})
         except redis.ResponseError as error:
             if is_transient(error):
                 raise
-            for id in ids:
-                if len(ids) > 1 and code(error) != "NOPERM":  # the others may fit
-                    await self._store([id], results)
+            for lease in leases:
+                if len(leases) > 1 and code(error) != "NOPERM":  # the others may fit
+                    await self._store([lease], results)
                 else:
-                    _report_dropped(id, with_code(error))
-                    del results[id]
+                    _report_dropped(lease, with_code(error))
+                    del results[lease.job.id]
 
     async def _report(
         self, leases: Sequence[Lease], send: Callable[[list[str]], Awaitable[None]], *, is_nack: bool = False

@@ -1,12 +1,20 @@
 """Turns the options of a worker into those of XQ.ALTER, and parses those of XQ.INFO."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
-from typing import Any
+from typing import Any, Literal
 
 from ._job import MAX_DELAY_MS, Duration, check, check_count, check_flag, check_name, milliseconds
 from ._resp import Command
+
+DEFAULT_CONSUMER_IDLE = 3600
+
+SORTS = (b"ORDERBY", b"PRIORITYBY", b"FAIRBY")
+"""The settings that sort a group's jobs. It can have one of them."""
+
+Filter = Mapping[str, str | Sequence[str]] | Literal["keep"]
+"""The patterns of each field, which replace the group's filter. An empty mapping removes it."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -41,7 +49,7 @@ def _limit(name: str, value: int) -> int:
     return value
 
 
-def _backoff(name: str, value: tuple[Duration, Duration]) -> list[int]:
+def check_backoff(name: str, value: tuple[Duration, Duration]) -> list[int]:
     check(isinstance(value, tuple | list) and len(value) == 2, name, "(first, longest)", value)
     return [milliseconds(name, delay) for delay in value]
 
@@ -51,16 +59,30 @@ def _rate(name: str, value: tuple[int, Duration]) -> list[int]:
     return [check_count(name, value[0]), milliseconds(name, value[1])]
 
 
+def _filter(name: str, value: Filter) -> list[str] | bool | None:
+    if value == "keep":
+        return None
+    if not isinstance(value, Mapping):
+        raise ValueError(f"{name} must be a mapping with the patterns of each field, or 'keep', not {value!r}")
+    words = []
+    for field, patterns in value.items():
+        check(isinstance(patterns, Sequence) and len(patterns) > 0, name, "at least one pattern for a field", value)
+        for pattern in [patterns] if isinstance(patterns, str) else patterns:
+            words += ["FILTER", check_name(name, field), check_name(name, pattern)]
+    return words[1:] or False  # the caller adds the first token
+
+
 # The server's name of an option is ours in upper case, without underscores.
 _CONVERTERS: dict[str, Callable[[str, Any], Any]] = {
     "ack_wait": _ack_wait,
     "acked": check_flag,
-    "backoff": _backoff,
+    "backoff": check_backoff,
     "batch": check_count,
     "consumer_idle": milliseconds,
     "exclusive": check_flag,
     "expire": milliseconds,
     "fair_by": check_name,
+    "filter": _filter,
     "history": milliseconds,
     "history_bytes": check_count,
     "key_limit": check_count,
@@ -79,7 +101,7 @@ _CONVERTERS: dict[str, Callable[[str, Any], Any]] = {
 }
 
 
-def _words(options: dict[str, Any]) -> Command:
+def _words(options: Mapping[str, Any]) -> Command:
     words: list[str | int] = []
     unset = []
     for name, value in options.items():
@@ -87,6 +109,8 @@ def _words(options: dict[str, Any]) -> Command:
             continue
         token = name.replace("_", "").upper()
         match _CONVERTERS[name](name, value):
+            case None:
+                pass
             case True:
                 words.append(token)
             case False:
@@ -120,24 +144,12 @@ def parse_settings(reply: list[bytes]) -> list[tuple[bytes, list[bytes]]]:
 class Settings:
     """The settings that a program names. None keeps the value on the server."""
 
-    def __init__(
-        self,
-        *,
-        max_attempts: int | None,
-        dead_letter: str | None,
-        retention: Retention | None,
-        per_shard: bool | None,
-        **options: Any,
-    ) -> None:
-        self.names_ack_wait = options["ack_wait"] is not None
-        self.names_consumer_idle = options["consumer_idle"] is not None
-        self._max_attempts = None if max_attempts is None else check_count("max_attempts", max_attempts)
-        self._dead_letter = None if dead_letter is None else check_name("dead_letter", dead_letter)
-        check(dead_letter is None or max_attempts is not None, "max_attempts", "set along with dead_letter", None)
+    def __init__(self, retention: Retention | None = None, **options: Any) -> None:
         check(isinstance(retention, Retention | None), "retention", "a millrace.Retention", retention)
-        confirmation = {"per_shard": per_shard or None}
-        self._options = _words(options | confirmation)
-        self._retention = {} if retention is None else vars(retention) | confirmation
+        options["per_shard"] = options.get("per_shard") or None
+        self.named = {name: value for name, value in options.items() if value is not None}
+        self.options({}, "")  # rejects invalid options at once
+        self._retention = {} if retention is None else vars(retention) | {"per_shard": options["per_shard"]}
         self.retention = _words(self._retention)
 
     def retention_for(self, stored: dict[bytes, list[bytes]]) -> tuple[Command, list[str]]:
@@ -150,8 +162,14 @@ class Settings:
                 skipped.append(name)
         return _words(self._retention | dict.fromkeys(skipped)), skipped
 
-    def options(self, current_dead_letter: str) -> Command:
-        """Returns the options of XQ.ALTER."""
-        if self._max_attempts is None:
-            return self._options
-        return ["DEADLETTER", self._max_attempts, self._dead_letter or current_dead_letter, *self._options]
+    def options(self, defaults: Mapping[str, object], current_dead_letter: str) -> Command:
+        """Returns the options of XQ.ALTER for the group. defaults apply to those that are not named."""
+        options: dict[str, Any] = {**defaults, **self.named}
+        max_attempts, dead_letter = options.pop("max_attempts", None), options.pop("dead_letter", None)
+        if dead_letter is not None:
+            check_name("dead_letter", dead_letter)
+            check(max_attempts is not None, "max_attempts", "set along with dead_letter", None)
+        if max_attempts is None:
+            return _words(options)
+        limit = check_count("max_attempts", max_attempts)
+        return ["DEADLETTER", limit, dead_letter or current_dead_letter, *_words(options)]

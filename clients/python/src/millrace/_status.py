@@ -9,6 +9,7 @@ from typing import Any
 import redis
 
 from ._errors import backoff, is_missing, is_transient, name_key
+from ._history import HistoryCheck
 from ._job import PicklableError, decode
 from ._link import Link
 from ._pace import Pace
@@ -71,6 +72,14 @@ class JobFailedError(PicklableError):
         self.job = job
 
 
+class ResultDroppedError(PicklableError):
+    """The job is done, but its result was not stored. The attribute job has its status."""
+
+    def __init__(self, id: str, job: JobStatus) -> None:
+        super().__init__(f"job {id!r} is done, but its result was not stored: see the worker's log")
+        self.job = job
+
+
 def is_entry_id(id: str) -> bool:
     match = re.fullmatch(r"([0-9]{1,20})-([0-9]{1,20})", id)
     return match is not None and all(int(part) < 1 << 64 for part in match.groups())
@@ -126,6 +135,7 @@ class Statuses:
         self._waits = waits
         self._lookup: Command = ["XQ.JOB", sender.stream, group]
         self._blocked: set[object] = set()
+        self._history = HistoryCheck(waits, sender.stream, group)
         self._pace = Pace()
         self._closings = 0
 
@@ -149,7 +159,14 @@ class Statuses:
         wait = _Wait(id, deadline, self._closings)
         pauses = backoff()
         while self._continues(wait):
-            job = await self._observe(wait)
+            try:
+                job = await self._observe(wait)
+            except JobFailedError as error:
+                if error.job.state == "unknown":
+                    await self._history.require(wait.id, deadline)
+                raise
+            if job.result_dropped:
+                raise ResultDroppedError(id, job)
             if job.state == "done":
                 return job.result
             if job.state == "scheduled":
@@ -171,7 +188,10 @@ class Statuses:
         try:
             job = await self._find(wait.id, lambda command: self._waits.call(command, wait.deadline))
             wait.record(job, self._group)
-            while job.revision and job.state in _ACTIVE and len(self._blocked) < MAX_BLOCKED and self._continues(wait):
+            while job.revision and job.state in {*_ACTIVE, "scheduled"} and self._continues(wait):
+                await self._history.require_if_due(wait.id, wait.deadline)
+                if job.state == "scheduled" or len(self._blocked) >= MAX_BLOCKED:
+                    break
                 job = await self._block(wait.id, wait.deadline)
                 wait.record(job, self._group)
             return job

@@ -11,6 +11,7 @@ from ._failure import summarize
 from ._job import Job, PermanentError, check_flag
 
 MESSAGE_COUNT = "messaging.batch.message_count"
+JOB_TYPE = "messaging.job.type"
 # The bucket boundaries of OpenTelemetry's conventions for messaging, in seconds.
 BOUNDARIES = (0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10)
 LAG_BOUNDARIES = (*BOUNDARIES, 30, 60, 300, 900, 3600, 10_800)
@@ -65,9 +66,9 @@ class Telemetry:
         self._lag = _histogram("messaging.process.lag", "Age of a message when its handler started.", LAG_BOUNDARIES)
 
     @contextlib.contextmanager
-    def send(self, count: int) -> Iterator[list[bytes]]:
+    def send(self, count: int, job_type: str | None) -> Iterator[list[bytes]]:
         """Yields the names and values of the fields that carry the trace."""
-        attributes = self._attributes("send")
+        attributes = self._attributes("send", job_type)
         span = self._tracer.start_span(
             f"send {self._stream}", kind=self._trace.SpanKind.PRODUCER, attributes={**attributes, MESSAGE_COUNT: count}
         )
@@ -81,8 +82,8 @@ class Telemetry:
             raise
         operation.end()
 
-    def process(self, job: Job) -> Operation:
-        attributes = self._attributes("process") | {"messaging.consumer.group.name": self._group}
+    def process(self, job: Job, job_type: str | None) -> Operation:
+        attributes = self._attributes("process", job_type) | {"messaging.consumer.group.name": self._group}
         parent = self._w3c.extract(job.fields)
         sender = self._trace.get_current_span(parent).get_span_context()
         span = self._tracer.start_span(
@@ -96,13 +97,13 @@ class Telemetry:
         self._lag.record(max(time.time() - added, 0), attributes)
         return Operation(span, self._handlers, attributes, time.monotonic())
 
-    def _attributes(self, operation: str) -> dict[str, str]:
+    def _attributes(self, operation: str, job_type: str | None) -> dict[str, str]:
         return {
             "messaging.system": "millrace",
             "messaging.destination.name": self._stream,
             "messaging.operation.name": operation,
             "messaging.operation.type": operation,
-        }
+        } | ({} if job_type is None else {JOB_TYPE: job_type})
 
 
 def load_telemetry(enabled: bool, stream: str, group: str = "") -> Telemetry | None:
@@ -112,8 +113,10 @@ def load_telemetry(enabled: bool, stream: str, group: str = "") -> Telemetry | N
         raise ImportError("the option telemetry needs the package opentelemetry-api") from error
 
 
-def sending(telemetry: Telemetry | None, count: int) -> contextlib.AbstractContextManager[list[bytes]]:
-    return telemetry.send(count) if telemetry else contextlib.nullcontext([])
+def sending(
+    telemetry: Telemetry | None, count: int, job_type: str | None = None
+) -> contextlib.AbstractContextManager[list[bytes]]:
+    return telemetry.send(count, job_type) if telemetry else contextlib.nullcontext([])
 
 
 def with_trace(words: list[bytes], trace: list[bytes]) -> list[bytes]:

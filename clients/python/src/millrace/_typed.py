@@ -3,29 +3,17 @@
 The functions call the public methods of a queue, so that those of a subclass apply.
 """
 
-import json
 import re
 import time
-from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from typing import Any, NoReturn
+from typing import Any
 
-from ._job import (
-    JSON,
-    Duration,
-    Job,
-    PermanentError,
-    PicklableError,
-    check,
-    check_name,
-    check_timeout,
-    delay_milliseconds,
-)
+from ._job import Duration, Job, PermanentError, check, check_name, check_timeout, delay_milliseconds
+from ._json import decode_json, encode_json
 from ._link import run_blocking
-from ._queue import AsyncQueue, Queue, adding_once
+from ._queue import AsyncQueue, Queue, adding_typed
 from ._results import Dropped
 from ._sender import DEFAULT_TIMEOUT
-from ._status import JobFailedError, JobStatus
 
 MAX_PRIORITY = 255
 
@@ -41,14 +29,6 @@ class TypedJob:
     data: Any
     key: str | None = None
     priority: int | None = None
-
-
-class ResultDroppedError(PicklableError):
-    """The job is done, but its result could not be stored. The attribute job has its status."""
-
-    def __init__(self, id: str, job: JobStatus) -> None:
-        super().__init__(f"job {id!r} is done, but its result was dropped")
-        self.job = job
 
 
 def add_typed_job(
@@ -78,7 +58,7 @@ def add_typed_job(
     delay = _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = run_blocking(_preflight(queue._queue, fields, timeout))
-    with adding_once():
+    with adding_typed(type):
         return queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
 
 
@@ -103,7 +83,7 @@ async def add_typed_job_async(
     delay = _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = await _preflight(queue, fields, timeout)
-    with adding_once():
+    with adding_typed(type):
         return await queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
 
 
@@ -112,10 +92,7 @@ def parse_typed_job(job: Job) -> TypedJob:
 
     If the group would ignore the job's key or priority, it raises ValueError, and the worker releases the job and ends.
     """
-    try:
-        typed = _decode_job(job.fields)
-    except ValueError as error:
-        raise PermanentError(f"job {job.id} is not a typed job: {error}") from None
+    typed = _decode_job(job)
     # A plain job can have the same fields, so only this call identifies a typed job.
     if conflict := job._sort_conflict:
         job._refused = True
@@ -131,31 +108,38 @@ def encode_result(value: object) -> object:
     result. An exception would repeat a job that has succeeded.
     """
     try:
-        return None if value is None else _encode_json("the result", value)
+        return None if value is None else encode_json("the result", value)
     except (TypeError, ValueError) as error:
         return Dropped(str(error))
 
 
 def typed_result(queue: Queue, id: str, *, timeout: Duration | None = None) -> Any:
-    """Waits like queue.result, and returns the decoded result, or None if the job has none.
-
-    Raises ResultDroppedError if the result was not stored.
-    """
-
-    async def result(id: str) -> str | None:
-        return queue.result(id, timeout=timeout)
-
-    async def status(id: str) -> JobStatus:
-        return queue.job(id)
-
+    """Waits like queue.result, and returns the decoded result, or None if the job has none."""
     _reject(queue, AsyncQueue, "typed_result_async")
-    return run_blocking(_await_result(id, result, status))
+    return _decode_result(id, queue.result(id, timeout=timeout))
 
 
 async def typed_result_async(queue: AsyncQueue, id: str, *, timeout: Duration | None = None) -> Any:
     """See typed_result."""
     _reject(queue, Queue, "typed_result")
-    return await _await_result(id, lambda id: queue.result(id, timeout=timeout), queue.job)
+    return _decode_result(id, await queue.result(id, timeout=timeout))
+
+
+def check_type(type: str) -> str:
+    is_type = isinstance(type, str) and _TYPE.fullmatch(type) is not None
+    check(is_type, "the type", "a non-empty string without whitespace or control characters", type)
+    return type
+
+
+def decode_data(job: Job) -> Any:
+    try:
+        return decode_json("the field data", job.fields["data"])
+    except ValueError as error:
+        raise not_typed(job, str(error)) from None
+
+
+def not_typed(job: Job, reason: str) -> PermanentError:
+    return PermanentError(f"job {job.id} is not a typed job: {reason}")
 
 
 def _reject(queue: object, kind: type, function: str) -> None:
@@ -164,9 +148,7 @@ def _reject(queue: object, kind: type, function: str) -> None:
 
 
 def _encode_job(type: str, data: object, key: str | None, unique: str | None, priority: int | None) -> dict[str, str]:
-    is_type = isinstance(type, str) and _TYPE.fullmatch(type) is not None
-    check(is_type, "the type", "a non-empty string without whitespace or control characters", type)
-    fields = {"type": type, "data": _encode_json("the data", data)}
+    fields = {"type": check_type(type), "data": encode_json("the data", data)}
     if key is not None:
         fields["key"] = check_name("key", key)
     if unique is not None:
@@ -207,53 +189,18 @@ async def _preflight(queue: AsyncQueue, fields: dict[str, str], timeout: Duratio
     return max(deadline - time.monotonic(), 0.001)
 
 
-def _decode_job(fields: dict[str, str]) -> TypedJob:
+def _decode_job(job: Job) -> TypedJob:
+    fields = job.fields
     if not _TYPE.fullmatch(fields.get("type", "")):
-        raise ValueError("the field type is missing or invalid")
+        raise not_typed(job, "the field type is missing or invalid")
     if "data" not in fields:
-        raise ValueError("the field data is missing")
+        raise not_typed(job, "the field data is missing")
     priority = fields.get("priority")
     if priority is not None and not (_PRIORITY.fullmatch(priority) and int(priority) <= MAX_PRIORITY):
-        raise ValueError(f"the field priority is not an integer from 0 to {MAX_PRIORITY}")
-    data = _decode_json("the field data", fields["data"])
+        raise not_typed(job, f"the field priority is not an integer from 0 to {MAX_PRIORITY}")
+    data = decode_data(job)
     return TypedJob(fields["type"], data, fields.get("key") or None, None if priority is None else int(priority))
 
 
-async def _await_result(
-    id: str, result: Callable[[str], Awaitable[str | None]], status: Callable[[str], Awaitable[JobStatus]]
-) -> Any:
-    """queue.result returns None for a dropped result too, so the job's status decides."""
-    while (text := await result(id)) is None:
-        job = await status(id)
-        while job.redriven_as is not None:
-            job = await status(job.redriven_as)
-        if job.result_dropped:
-            raise ResultDroppedError(id, job)
-        if job.state == "unknown":
-            raise JobFailedError(id, job)
-        if job.state == "done":
-            text = "null" if job.result is None else job.result
-            break
-        id = job.id or id  # the name of the schedule has passed to a later job
-    return _decode_json(f"the result of job {id!r}", text)
-
-
-def _encode_json(what: str, value: object) -> str:
-    try:
-        text = JSON.encode(value)
-        text.encode()  # rejects surrogates, which are not valid UTF-8
-    except (TypeError, ValueError, RecursionError) as error:
-        kind = TypeError if isinstance(error, TypeError) else ValueError
-        raise kind(f"{what} must be a JSON value: {error}") from error
-    return text
-
-
-def _decode_json(what: str, text: str) -> Any:
-    try:
-        return json.loads(text, parse_constant=_reject_constant)
-    except (ValueError, RecursionError) as error:
-        raise ValueError(f"{what} is not JSON: {error}") from error
-
-
-def _reject_constant(name: str) -> NoReturn:
-    raise ValueError(f"JSON has no {name}")
+def _decode_result(id: str, text: str | None) -> Any:
+    return None if text is None else decode_json(f"the result of job {id!r}", text)

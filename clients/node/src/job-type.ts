@@ -1,0 +1,63 @@
+import { MAX_DELAY } from './errors.js'
+import type { Job } from './job.js'
+import { check, checkCount, checkKeys, checkTimeout } from './options.js'
+import type { Policy } from './policy.js'
+import type { Queue, ResultOptions } from './queue.js'
+import { checkBackoff } from './settings.js'
+import { addTypedJob, checkType, decodeData, encodeResult, type TypedAddOptions, typedResult } from './typed.js'
+
+const DEFAULT_ATTEMPTS = 25
+const DEFAULT_BACKOFF = [2000, 7_200_000]
+
+export interface JobTypeOptions {
+  /** Moves a job to the dead-letter queue after this many attempts, which can be Infinity. Default: 25. */
+  maxAttempts?: number
+  /** The retry delay in milliseconds, which doubles from `first` up to `longest`. Default: 2 s to 2 h. */
+  backoff?: [first: number, longest: number]
+  /** Limits an attempt, like the option of `Worker`. Default: no limit. */
+  timeout?: number
+}
+
+/** Processes the jobs of one type. `JobType.handle` returns it, for a `TypedWorker`. */
+export interface TypedHandler {
+  readonly type: string
+  /** @internal */
+  readonly policy: Policy
+}
+
+/** A kind of job, whose data and result are stored as JSON. Producers and workers share one value. */
+export class JobType<Data, Result = void> {
+  readonly name: string
+  readonly #limits: Omit<Policy, 'handler'>
+
+  constructor(name: string, options: JobTypeOptions = {}) {
+    checkKeys('JobType', options, ['maxAttempts', 'backoff', 'timeout'])
+    const { maxAttempts = DEFAULT_ATTEMPTS, timeout = Infinity } = options
+    const [first, longest] = checkBackoff('backoff', options.backoff ?? DEFAULT_BACKOFF)
+    check(first <= longest && longest <= MAX_DELAY, 'backoff', 'in ascending order, and at most 30 days', options.backoff)
+    this.name = checkType(name)
+    this.#limits = {
+      type: name,
+      maxAttempts: maxAttempts === Infinity ? Infinity : checkCount('maxAttempts', maxAttempts),
+      backoff: [first, longest],
+      timeout: checkTimeout(timeout),
+    }
+  }
+
+  /** Adds a job, like `addTypedJob`. */
+  add(queue: Queue, data: Data, options?: TypedAddOptions): Promise<string> {
+    return addTypedJob(queue, this.name, data, options)
+  }
+
+  /** Waits for the result of a job, like `typedResult`. */
+  result(queue: Queue, id: string, options?: ResultOptions): Promise<Result> {
+    return typedResult(queue, id, options)
+  }
+
+  /** Returns the handler that calls a function for each attempt. The data is not validated against `Data`. */
+  handle(run: (data: Data, job: Job) => Result | Promise<Result>): TypedHandler {
+    check(typeof run === 'function', 'the handler', 'a function', run)
+    const handler = async (job: Job) => encodeResult(await run(decodeData(job) as Data, job))
+    return { type: this.name, policy: { ...this.#limits, handler } }
+  }
+}

@@ -1,0 +1,46 @@
+"""What a worker reads from XQ.INFO."""
+
+from dataclasses import dataclass
+from typing import Any
+
+from ._job import decode
+from ._resp import pairs
+from ._settings import parse_settings
+
+Stored = dict[bytes, list[bytes]]
+
+
+@dataclass(frozen=True)
+class GroupInfo:
+    """A group and its stream. Those that do not exist have no settings."""
+
+    exists: bool
+    settings: Stored
+    used: bool
+    """The group has delivered a job."""
+    consumers: int
+    owns_stream: bool
+    """The stream has no entry that the group will not deliver, and the reply has no other group."""
+    stream_settings: Stored
+    key_field: str
+    """The field that can order keys: on a topic its KEY, which can be empty, and otherwise key."""
+
+    def number(self, name: bytes) -> int:
+        """Returns the first value of a setting of the group, or 0."""
+        return int(self.settings.get(name, [0])[0])
+
+
+def parse_group_info(reply: list[Any], name: str) -> GroupInfo:
+    """An empty reply stands for a missing stream."""
+    stream = pairs(reply)
+    groups = [pairs(group) for group in stream.get(b"groups", [])]
+    group = next((group for group in groups if decode(group[b"name"]) == name), {})
+    return GroupInfo(
+        exists=bool(group),
+        settings=dict(parse_settings(group.get(b"settings", []))),
+        used=bool(group.get(b"deliveries") or group.get(b"pending")),
+        consumers=group.get(b"consumers", 0),
+        owns_stream=len(groups) == 1 and group.get(b"lag") == stream[b"length"],
+        stream_settings=dict(parse_settings(stream.get(b"settings", []))),
+        key_field=decode(stream[b"key"]) if stream.get(b"shards") else "key",
+    )

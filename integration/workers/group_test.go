@@ -1,0 +1,79 @@
+package workers
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+)
+
+// groupScenarios check how a worker joins its group.
+var groupScenarios = []scenario{
+	{name: "filter must be named", run: namedFilter, packagesOnly: true},
+	{name: "deleted group is reported", run: deletedGroup, packagesOnly: true},
+	{name: "consumer is named after its host and process", run: consumerName},
+}
+
+func namedFilter(q *queue) {
+	run := func(filter, n string) {
+		q.settings.Filter = filter
+		w := q.start()
+		q.awaitEvent("END " + n)
+		w.stop()
+	}
+	q.withGroup("FILTER", "customer", "a").add("a1", "ok")
+	q.start().awaitExit(1)
+	if !strings.Contains(q.output(), "FILTER") || !strings.Contains(q.groupSettings(), "FILTER customer a") {
+		q.t.Errorf("the error does not name the filter, or the group has lost it: %s", q.groupSettings())
+	}
+	q.wantEvents("")
+	run("keep", "a1")
+	if got := q.groupSettings(); !strings.Contains(got, "FILTER customer a") {
+		q.t.Errorf("the filter is not kept: %s", got)
+	}
+	q.settings.Filter = "b"
+	w := q.start()
+	q.await(func() error {
+		if got := q.groupSettings(); !strings.Contains(got, "FILTER customer b") || strings.Contains(got, "customer a") {
+			return fmt.Errorf("the filter is not replaced: %s", got)
+		}
+		return nil
+	})
+	q.add("b1", "ok")
+	q.awaitEvent("END b1")
+	w.stop()
+	q.add("b2", "ok")
+	run("unset", "b2")
+	if got := q.groupSettings(); strings.Contains(got, "FILTER") {
+		q.t.Errorf("the filter is not removed: %s", got)
+	}
+}
+
+func deletedGroup(q *queue) {
+	q.add("a", "ok")
+	w := q.start()
+	q.awaitDone(1)
+	q.do("XGROUP", "DESTROY", q.settings.Stream, group)
+	q.awaitStarts(2)
+	w.stop()
+	for line := range strings.Lines(q.output()) {
+		if strings.Contains(line, "deleted") && strings.Contains(line, "again") {
+			return
+		}
+	}
+	q.t.Error("the worker has not reported that finished jobs run again")
+}
+
+func consumerName(q *queue) {
+	id := q.add("a", "wait")
+	w := q.start()
+	q.awaitEvent("START a 1")
+	name := fmt.Sprint(pairs(q.do("XQ.JOB", q.settings.Stream, group, id))["consumer"])
+	prefix := fmt.Sprintf("%s-%d-", must.Get(os.Hostname())(q.t), w.cmd.Process.Pid)
+	if suffix, has := strings.CutPrefix(name, prefix); !has || suffix == "" {
+		q.t.Errorf("the consumer is named %q, want %s and a suffix", name, prefix)
+	}
+	q.finish("a")
+	q.awaitDone(1)
+}
