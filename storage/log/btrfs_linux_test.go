@@ -13,7 +13,11 @@ import (
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-const noCOW = 0x00800000 // FS_NOCOW_FL
+const (
+	noCOW      = 0x00800000 // FS_NOCOW_FL
+	compress   = 0x00000004 // FS_COMPR_FL, of chattr +c
+	noCompress = 0x00000400 // FS_NOCOMP_FL, of chattr +m
+)
 
 // mountBtrfs returns the root of a new btrfs with this data profile.
 func mountBtrfs(t *testing.T, profile string) string {
@@ -64,5 +68,17 @@ func TestBtrfsSegmentsLackCopyOnWriteOnlyWithASingleCopy(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestBtrfsSegmentsLackCopyOnWriteBelowACompressedDirectory(t *testing.T) {
+	for _, inherited := range []uint32{compress, noCompress} {
+		root := mountBtrfs(t, "single")
+		inodeFlags(t, root, inherited)
+		must.OK(t, mustOpen(t, vfs.OS(), root, smallLog()).Close())
+		segment := must.Get(filepath.Glob(filepath.Join(root, "*")))(t)[0]
+		if got := inodeFlags(t, segment, 0); got != noCOW {
+			t.Errorf("below the flags %#x, a segment has %#x, want %#x", inherited, got, noCOW)
+		}
 	}
 }

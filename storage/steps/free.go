@@ -18,7 +18,7 @@ const (
 // Free frees the blocks of an unlinked file in steps, in turn with the node's other files, and closes it.
 // The pacer may be nil.
 func Free(f vfs.File, p *pacer.Pacer) error {
-	if p == nil {
+	if p == nil || vfs.Links(f) > 0 {
 		return vfs.Drop(f)
 	}
 	run := p.Begin(pacer.Freeing)

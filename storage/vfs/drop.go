@@ -14,7 +14,11 @@ const (
 
 // Drop gradually frees the blocks of an unlinked file, then closes it. Freeing them all at once would delay the syncs of other files.
 // The file must not be used afterwards. If the process exits before Drop finishes, the system frees the rest.
+// A file that has another link is only closed.
 func Drop(f File) error {
+	if Links(f) > 0 {
+		return f.Close()
+	}
 	size, err := f.Size()
 	for size > dropStep && err == nil {
 		size -= dropStep

@@ -20,8 +20,9 @@ func overwritingOf(f File) overwriting {
 
 // Reusable reports whether f is as safe to overwrite as a new file after Allocate. On btrfs, a file
 // is not if it has copy-on-write and a new file would not, as after version 0.6.0 or older, or if it
-// lacks copy-on-write although btrfs keeps several copies of it.
-func Reusable(f File) bool { return overwritingOf(f) == likeNewFile }
+// lacks copy-on-write although btrfs keeps several copies of it. Neither is a file with a second
+// hard link, whose content belongs to a copy too.
+func Reusable(f File) bool { return overwritingOf(f) == likeNewFile && Links(f) <= 1 }
 
 func (f *watchedFile) overwriting() overwriting {
 	defer f.fs.end(f.fs.begin(0))

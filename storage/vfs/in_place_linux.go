@@ -9,6 +9,7 @@ import (
 // Constants of linux/fs.h, linux/btrfs.h and linux/btrfs_tree.h.
 const (
 	noCOW          = 0x00800000 // FS_NOCOW_FL
+	compression    = 0x00000404 // FS_COMPR_FL and FS_NOCOMP_FL, which btrfs does not combine with noCOW
 	btrfsSpaceInfo = 0xc0109414 // BTRFS_IOC_SPACE_INFO, which needs no privileges
 
 	blockGroupData     = 1 << 0
@@ -71,7 +72,7 @@ func (f btrfsFile) singleCopy() bool {
 // cleared too.
 func (f btrfsFile) wantedFlags() uint32 {
 	if f.singleCopy() {
-		return f.flags | noCOW
+		return f.flags&^compression | noCOW
 	}
 	return f.flags &^ noCOW
 }
@@ -89,6 +90,9 @@ func (f btrfsFile) overwriting() overwriting {
 // chooseCopyOnWrite gives an empty file on btrfs its wantedFlags. The file also works without them.
 func chooseCopyOnWrite(fd int) {
 	if f, ok := statBtrfs(fd); ok && f.flags != f.wantedFlags() {
+		if f.flags&compression != 0 { // btrfs also rejects a change that clears them and sets noCOW at once
+			_ = unix.IoctlSetPointerInt(fd, unix.FS_IOC_SETFLAGS, int(f.flags&^compression))
+		}
 		_ = unix.IoctlSetPointerInt(fd, unix.FS_IOC_SETFLAGS, int(f.wantedFlags()))
 	}
 }

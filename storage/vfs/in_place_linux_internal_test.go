@@ -48,3 +48,15 @@ func TestCopyOnWriteIsOffOnlyForASingleCopyOfData(t *testing.T) {
 		})
 	}
 }
+
+func TestCompressionGivesWayToOverwriting(t *testing.T) {
+	const compress, noCompress, raid1 = 0x4, 0x400, 16
+	for _, flags := range []uint32{compress, noCompress} {
+		if got := (btrfsFile{flags, []uint64{blockGroupData}}).wantedFlags(); got != noCOW {
+			t.Errorf("a single copy with flags %#x gets %#x", flags, got)
+		}
+		if got := (btrfsFile{flags, []uint64{blockGroupData | raid1}}).wantedFlags(); got != flags {
+			t.Errorf("a mirrored file with flags %#x gets %#x", flags, got)
+		}
+	}
+}
