@@ -3,15 +3,15 @@ package main
 import (
 	"context"
 	"database/sql"
-	"encoding/json"
 	"fmt"
 
+	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/jobs"
 )
 
 // Enqueue adds a job if tx commits. Jobs with the same key run in order; the key may be empty.
 func Enqueue[In, Out any](ctx context.Context, tx *sql.Tx, t jobs.Type[In, Out], key string, data In) error {
-	encoded, err := json.Marshal(data)
+	encoded, err := messaging.EncodeJSON(data)
 	if err != nil {
 		return fmt.Errorf("encode %s job: %w", t.Name, err)
 	}

@@ -46,13 +46,19 @@ type shop struct {
 
 func (s *shop) open() {
 	s.databaseURL = s.postgres.createDatabase(s.T)
-	s.db = must.Get(sql.Open("pgx", s.databaseURL))(s)
-	s.Cleanup(func() { must.OK(s, s.db.Close()) })
+	s.connect("pgx")
 	s.addr, s.dir = ports.Reserve(s), s.TempDir()
 	s.startServer()
 	s.broker = must.Get(millrace.Open("redis://" + s.addr))(s)
 	s.Cleanup(func() { must.OK(s, s.broker.Close()) })
 	must.OK(s, s.command("setup").Run())
+}
+
+// connect sets s.db.
+func (s *shop) connect(driver string) {
+	db := must.Get(sql.Open(driver, s.databaseURL+"&sslmode=disable"))(s)
+	s.Cleanup(func() { must.OK(s, db.Close()) })
+	s.db = db
 }
 
 func (s *shop) startServer() {

@@ -4,6 +4,7 @@ go 1.26.0
 
 require (
 	github.com/jackc/pgx/v5 v5.14.1
+	github.com/lib/pq v1.10.9
 	github.com/millrace-io/millrace v0.0.0
 )
 

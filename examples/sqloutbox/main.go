@@ -22,9 +22,6 @@ var schema string
 
 const queueName = "jobs"
 
-// maxConnections keeps a batch of rejected jobs from taking all of the database's connections.
-const maxConnections = 4
-
 var errUsage = errors.New("usage: sqloutbox setup | signup EMAIL | relay | work, with DATABASE_URL and MILLRACE_URL set")
 
 func main() {
@@ -47,7 +44,6 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	defer db.Close()
-	db.SetMaxOpenConns(maxConnections)
 	broker, err := millrace.Open(millraceURL)
 	if err != nil {
 		return err

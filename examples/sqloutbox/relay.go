@@ -41,6 +41,13 @@ type row struct {
 	data             []byte
 }
 
+// outcome is a job that the server has confirmed, or has rejected with an Error.
+type outcome struct {
+	Seq   int64  `json:"seq"`
+	ID    string `json:"id"`
+	Error string `json:"error,omitempty"`
+}
+
 // Run relays jobs until ctx is done. It logs errors, and retries.
 func (r *Relay) Run(ctx context.Context) {
 	for ctx.Err() == nil {
@@ -67,25 +74,27 @@ func (r *Relay) relayBatch(ctx context.Context) (int, error) {
 		return 0, fmt.Errorf("read job_outbox: %w", err)
 	}
 	lanes := byKey(rows)
-	confirmed := make([][]int64, len(lanes))
+	outcomes := make([][]outcome, len(lanes))
 	errs := make([]error, len(lanes))
 	var wg sync.WaitGroup
 	for i, lane := range lanes { // concurrent adds share round trips
-		wg.Go(func() { confirmed[i], errs[i] = r.addInOrder(ctx, lane) })
+		wg.Go(func() { outcomes[i], errs[i] = r.addInOrder(ctx, lane) })
 	}
 	wg.Wait()
-	return len(rows), errors.Join(cmp.Or(errs...), r.delete(ctx, slices.Concat(confirmed...)))
+	return len(rows), errors.Join(cmp.Or(errs...), r.record(ctx, slices.Concat(outcomes...)))
 }
 
 // oldestRows has no cursor such as "seq > last": a transaction can commit after one that has a
-// higher seq, and its rows would be skipped. It leaves out rejected rows, and others with their keys.
+// higher seq, and its rows would be skipped. Rejected rows have a batch of their own, so that their
+// retries cannot displace the others. They hold back the rows with their keys.
 const oldestRows = `
-	SELECT seq, id, type, key, data FROM job_outbox job
-	WHERE NOT EXISTS (
-		SELECT FROM job_outbox rejected
-		WHERE rejected.retry_at > now()
-		AND (rejected.seq = job.seq OR (rejected.key = job.key AND job.key <> '')))
-	ORDER BY seq LIMIT $1`
+	(SELECT seq, id, type, key, data FROM job_outbox job
+	WHERE retry_at IS NULL AND (key = '' OR NOT EXISTS (
+		SELECT FROM job_outbox rejected WHERE rejected.key = job.key AND rejected.retry_at IS NOT NULL))
+	ORDER BY seq LIMIT $1)
+	UNION ALL
+	(SELECT seq, id, type, key, data FROM job_outbox WHERE retry_at <= now() ORDER BY retry_at LIMIT $1)
+	ORDER BY seq`
 
 func (r *Relay) read(ctx context.Context) (rows []row, err error) {
 	ctx, cancel := context.WithTimeout(ctx, sqlTimeout)
@@ -120,41 +129,45 @@ func byKey(rows []row) (lanes [][]row) {
 	return lanes
 }
 
-// addInOrder adds jobs up to the first error, and returns the seq of those that are confirmed.
-func (r *Relay) addInOrder(ctx context.Context, lane []row) (confirmed []int64, err error) {
+// addInOrder adds jobs up to the first error.
+func (r *Relay) addInOrder(ctx context.Context, lane []row) (outcomes []outcome, err error) {
 	for _, job := range lane {
 		t := jobs.Type[json.RawMessage, jobs.None]{Name: job.jobType}
 		_, err := t.Add(ctx, r.Queue, job.data, jobs.Options{ID: job.id, Key: job.key})
-		if err != nil && messaging.Classify(err) == messaging.Hopeless {
-			return confirmed, r.postpone(ctx, job, err)
+		if err != nil && messaging.Classify(err) == messaging.Hopeless { // it needs an operator
+			r.Logger.Error("job was rejected", "id", job.id, "err", err)
+			return append(outcomes, outcome{job.seq, job.id, err.Error()}), nil
 		}
 		if err != nil {
-			return confirmed, err
+			return outcomes, err
 		}
-		confirmed = append(confirmed, job.seq)
+		outcomes = append(outcomes, outcome{Seq: job.seq, ID: job.id})
 	}
-	return confirmed, nil
+	return outcomes, nil
 }
 
-// postpone keeps a job that needs an operator from blocking those with other keys.
-func (r *Relay) postpone(ctx context.Context, job row, cause error) error {
-	r.Logger.Error("job was rejected", "seq", job.seq, "err", cause)
-	const update = `UPDATE job_outbox SET error = $2, retry_at = now() + '1 minute' WHERE seq = $1`
-	return r.exec(ctx, update, job.seq, cause.Error())
-}
+// recordOutcomes deletes the confirmed rows, and postpones the rejected ones. It compares their IDs,
+// because after a failover PostgreSQL can issue a seq again. Its argument is JSON, because not every
+// driver accepts a slice.
+const recordOutcomes = `
+	WITH outcome AS (
+		SELECT * FROM json_to_recordset($1::json) AS o (seq bigint, id uuid, error text)
+	), confirmed AS (
+		DELETE FROM job_outbox job USING outcome o
+		WHERE job.seq = o.seq AND job.id = o.id AND o.error IS NULL
+	)
+	UPDATE job_outbox job SET error = o.error, retry_at = now() + '1 minute' FROM outcome o
+	WHERE job.seq = o.seq AND job.id = o.id AND o.error IS NOT NULL`
 
-func (r *Relay) delete(ctx context.Context, confirmed []int64) error {
-	if len(confirmed) == 0 {
+// record also runs during a shutdown: the next relay may start after the window has ended.
+func (r *Relay) record(ctx context.Context, outcomes []outcome) error {
+	if len(outcomes) == 0 {
 		return nil
 	}
-	return r.exec(ctx, `DELETE FROM job_outbox WHERE seq = ANY($1)`, confirmed)
-}
-
-// exec also runs during a shutdown: the next relay may start after the window has ended.
-func (r *Relay) exec(ctx context.Context, statement string, args ...any) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sqlTimeout)
 	defer cancel()
-	if _, err := r.DB.ExecContext(ctx, statement, args...); err != nil {
+	encoded, _ := json.Marshal(outcomes) // never fails
+	if _, err := r.DB.ExecContext(ctx, recordOutcomes, string(encoded)); err != nil {
 		return fmt.Errorf("update job_outbox: %w", err)
 	}
 	return nil

@@ -8,3 +8,4 @@ CREATE TABLE IF NOT EXISTS job_outbox (
     retry_at timestamptz -- when the relay will try it again
 );
 CREATE INDEX IF NOT EXISTS job_outbox_rejected ON job_outbox (retry_at) WHERE retry_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS job_outbox_rejected_keys ON job_outbox (key) WHERE retry_at IS NOT NULL;

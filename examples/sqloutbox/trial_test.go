@@ -6,11 +6,15 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"log/slog"
+	"math/big"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
+
+	_ "github.com/lib/pq" // the driver "postgres"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -35,6 +39,10 @@ func TestSQLOutbox(t *testing.T) {
 		{"server killed", serverKilled},
 		{"database killed", databaseKilled},
 		{"rejected job", rejectedJob},
+		{"many rejected jobs", manyRejectedJobs},
+		{"seq issued again", seqIssuedAgain},
+		{"driver lib/pq", driverPQ},
+		{"encoding", encoding},
 		{"two relays under kills", twoRelaysUnderKills},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -195,6 +203,57 @@ func rejectedJob(s *shop) {
 	must.Get(s.db.Exec("DELETE FROM job_outbox WHERE key = ''"))(s)
 	must.Get(s.db.Exec("UPDATE job_outbox SET type = 'mail', retry_at = NULL"))(s)
 	s.relayedExactly(mails{"": {"no key"}, "ann": {"first", "second"}})
+}
+
+// The retries of 20,000 rejected jobs are always due, and 20,000 more jobs wait for them.
+func manyRejectedJobs(s *shop) {
+	must.Get(s.db.Exec(`
+		INSERT INTO job_outbox (type, key, data, retry_at) SELECT 'no spaces allowed', n, '{}', now() FROM generate_series(1, 20000) n;
+		INSERT INTO job_outbox (type, key, data) SELECT 'mail', n, '{}' FROM generate_series(1, 20000) n;
+		CREATE FUNCTION due() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.retry_at = now(); RETURN NEW; END';
+		CREATE TRIGGER due BEFORE UPDATE ON job_outbox FOR EACH ROW EXECUTE FUNCTION due()`))(s)
+	want := s.commitMails()
+	relay := s.command("relay")
+	relay.Stderr = nil // a line for each rejection
+	s.start(relay)
+	s.awaitRows(40_000)
+	s.checkQueue(want)
+}
+
+// Between the relay's read and its delete, a standby takes over that lacks the row, and issues its seq again.
+func seqIssuedAgain(s *shop) {
+	must.OK(s, s.begin("ann", "before").Commit())
+	failover := s.begin("")
+	must.Get(failover.Exec("LOCK job_outbox IN SHARE MODE"))(s)
+	s.startRelay()
+	s.await("SELECT count(*) > 0 " + relaySessions + " AND wait_event_type = 'Lock'")
+	must.Get(failover.Exec(`DELETE FROM job_outbox;
+		INSERT INTO job_outbox (seq, type, data) OVERRIDING SYSTEM VALUE VALUES (1, 'mail', '{"to": "bob", "subject": "after"}')`))(s)
+	must.OK(s, failover.Commit())
+	s.relayedExactly(mails{"ann": {"before"}, "bob": {"after"}})
+}
+
+func driverPQ(s *shop) {
+	s.connect("postgres")
+	want := s.commitMails()
+	ctx, stop := context.WithCancel(s.Context())
+	relay := Relay{DB: s.db, Queue: jobs.NewQueue(s.broker, queueName), Logger: slog.New(slog.NewTextHandler(s.Output(), nil))}
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	running.Go(func() { relay.Run(ctx) })
+	s.relayedExactly(want)
+}
+
+func encoding(s *shop) {
+	type payment struct {
+		Cents big.Int
+		Note  string
+	}
+	tx := s.begin("")
+	must.OK(s, Enqueue(s.Context(), tx, jobs.Type[payment, jobs.None]{Name: "pay"}, "", payment{*big.NewInt(7), "<b>"}))
+	must.OK(s, tx.Commit())
+	s.await(`SELECT data::text = '{"Cents":7,"Note":"<b>"}' FROM job_outbox`)
 }
 
 // Writers commit and roll back, while the relays and the server are killed in turn.
