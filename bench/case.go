@@ -236,6 +236,8 @@ func (b *bench) runRound(c *testCase, k kind, round int, running map[kind]*job) 
 // serve starts the server for a case, or returns the running cluster.
 func (b *bench) serve(k kind, c *testCase) (*server, error) {
 	switch {
+	case k == postgres:
+		return b.startPostgres()
 	case c.nodes > 0:
 		return b.cluster(k, c.mode, c.nodes)
 	case c.tls:

@@ -101,13 +101,9 @@ func (row clientRow) measure(j *job) ([]float64, error) {
 	if err := errors.Join(cpuErr, syncsErr); err != nil {
 		return nil, err
 	}
-	out, err := cmd.Output()
+	units, seconds, clientCPU, err := runClient(cmd)
 	if err != nil {
-		return nil, fmt.Errorf("%v: %w", cmd, err)
-	}
-	var units, seconds, clientCPU float64
-	if _, err := fmt.Sscanf(string(out), "%g %g %g\n", &units, &seconds, &clientCPU); err != nil {
-		return nil, fmt.Errorf("parse the output %q of %v: %w", out, cmd, err)
+		return nil, err
 	}
 	cpuAfter, cpuErr := j.cpuTime()
 	syncsAfter, syncsErr := j.ownInfo("log_syncs")
@@ -119,6 +115,18 @@ func (row clientRow) measure(j *job) ([]float64, error) {
 		err = row.verify(j, int(units))
 	}
 	return values, errors.Join(cpuErr, syncsErr, err)
+}
+
+// runClient runs a program, and returns the three numbers that it prints.
+func runClient(cmd *exec.Cmd) (units, seconds, cpu float64, err error) {
+	out, err := cmd.Output()
+	if err != nil {
+		return 0, 0, 0, fmt.Errorf("%v: %w", cmd, err)
+	}
+	if _, err := fmt.Sscanf(string(out), "%g %g %g\n", &units, &seconds, &cpu); err != nil {
+		return 0, 0, 0, fmt.Errorf("parse the output %q of %v: %w", out, cmd, err)
+	}
+	return units, seconds, cpu, nil
 }
 
 func (row clientRow) command(j *job) (*exec.Cmd, error) {
@@ -147,13 +155,17 @@ func (row clientRow) command(j *job) (*exec.Cmd, error) {
 }
 
 func goClient(b *bench, sources string) (*exec.Cmd, error) {
-	program := filepath.Join(b.dir, "clients")
+	program := filepath.Join(b.dir, filepath.Base(sources))
 	if _, err := os.Stat(program); err != nil {
 		if out, err := exec.Command("go", "-C", sources, "build", "-o", program, ".").CombinedOutput(); err != nil {
 			return nil, fmt.Errorf("build %s: %w: %s", sources, err, out)
 		}
 	}
 	return exec.Command(program), nil
+}
+
+func riverClient(b *bench, sources string) (*exec.Cmd, error) {
+	return goClient(b, filepath.Join(sources, "../river"))
 }
 
 // nodeClient runs with the libraries of the compatibility tests.

@@ -42,7 +42,9 @@
 // the program, so the table shows the CPU time of both.
 //
 // The library/... cases compare the Go library on Millrace with asynq on Redis, through package
-// messaging and through typed jobs. A worker that stalls is stopped after 20 s.
+// messaging and through typed jobs. A worker that stalls is stopped after 20 s. library/river/...
+// compares typed jobs with River on PostgreSQL, which syncs each commit. Its program is the separate
+// module river, and has the smallest FetchCooldown, as the default would limit the rate.
 //
 // The limit/... cases measure the upper bound set by the client and the disk, using a no-op server (bare.go), and the CPU time
 // of the Raft library alone (bareraft.go).

@@ -27,6 +27,7 @@ type bench struct {
 	kvrocks        string
 	etcd           string
 	rabbitmq       string
+	postgres       string
 	rounds         int
 	scale          float64
 	profiles       []string         // profiling flags for Millrace
@@ -112,6 +113,7 @@ func run() error {
 	}
 	reportMissing(map[string]string{
 		"redis-server": b.redis, "valkey-server": b.valkey, "redis-benchmark": b.redisBenchmark, "nats-server": b.nats, "rabbitmq-server": b.rabbitmq,
+		"postgres": b.postgres,
 	})
 	var results []*result
 	for _, c := range chosen {
@@ -146,7 +148,7 @@ func (b *bench) find() error {
 	}
 	b.redis, b.redisBenchmark, b.nats = findProgram("redis-server"), findProgram("redis-benchmark"), findProgram("nats-server")
 	b.valkey, b.kvrocks = findProgram("valkey-server"), findProgram("kvrocks")
-	b.etcd, b.rabbitmq = findProgram("etcd"), findRabbitMQ()
+	b.etcd, b.rabbitmq, b.postgres = findProgram("etcd"), findRabbitMQ(), findPostgres()
 	if b.nats != "" && regexp.MustCompile(`^2\.(\d|1[01])\.`).MatchString(version(b.nats)) {
 		fmt.Fprintln(os.Stderr, "nats-server before 2.12 is skipped: it has no atomic batches")
 		b.nats = ""
@@ -198,6 +200,6 @@ func (b *bench) program(k kind) string {
 	return map[kind]string{
 		millrace: b.millrace, millraceOnePartition: b.millrace, redisPort: b.millrace, redis: b.redis, jetstream: b.nats, jetstreamSynced: b.nats, echo: b.executable, bare: b.executable,
 		millraceInMemory: b.millrace, millraceNoArchive: b.millrace, kvrocks: b.kvrocks, valkey: b.valkey, etcd: b.etcd, rabbitmq: b.rabbitmq,
-		redisInMemory: b.redis, released: b.release,
+		redisInMemory: b.redis, released: b.release, postgres: b.postgres,
 	}[k]
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -30,6 +31,7 @@ const (
 	released             kind = "release"             // the earlier version of Millrace that -release names
 	kvrocks              kind = "kvrocks"
 	etcd                 kind = "etcd"
+	postgres             kind = "postgres"
 	redis                kind = "redis"
 	valkey               kind = "valkey"          // runs in every case that has redis as a peer
 	redisInMemory        kind = "redis-in-memory" // Redis without persistence, whatever the mode of the case
@@ -134,7 +136,7 @@ func kvrocksSync(mode fsync) string {
 func (s *server) isNATS() bool { return s.kind == jetstream || s.kind == jetstreamSynced }
 
 func (s *server) speaksRedis() bool {
-	return !s.isNATS() && s.kind != echo && s.kind != bare && s.kind != etcd && s.kind != rabbitmq && s.kind != epmd
+	return !s.isNATS() && !slices.Contains([]kind{echo, bare, etcd, rabbitmq, epmd, postgres}, s.kind)
 }
 
 // run starts the process and waits until it is ready.
@@ -173,6 +175,9 @@ func (s *server) awaitReady() error {
 
 // isReady reports whether the server accepts commands.
 func (s *server) isReady() bool {
+	if s.kind == postgres {
+		return s.postgresIsReady()
+	}
 	c, err := load.Dial(s.addr)
 	if err != nil {
 		return false

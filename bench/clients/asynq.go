@@ -10,14 +10,16 @@ import (
 
 	"github.com/hibiken/asynq"
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/bench/workload"
 )
 
-func (w *workload) asynq(ctx context.Context) (int, error) {
-	options := asynq.RedisClientOpt{Addr: w.addr}
+func (w *program) asynq(ctx context.Context) (int, error) {
+	options := asynq.RedisClientOpt{Addr: w.Addr}
 	client := asynq.NewClient(options)
 	defer client.Close()
-	jobs, err := w.call(func(int, string) error {
-		_, err := client.EnqueueContext(ctx, asynq.NewTask("job", []byte(payload)))
+	jobs, err := w.Call(func(int, string) error {
+		_, err := client.EnqueueContext(ctx, asynq.NewTask("job", []byte(workload.Payload)))
 		return err
 	})
 	if err != nil {
@@ -26,7 +28,7 @@ func (w *workload) asynq(ctx context.Context) (int, error) {
 	var handled atomic.Int64
 	allHandled := make(chan struct{}) // closed by the last handler
 	// The worker ends with the process: Shutdown would add its polling interval to the time.
-	worker := asynq.NewServer(options, asynq.Config{Concurrency: w.callers, LogLevel: asynq.ErrorLevel})
+	worker := asynq.NewServer(options, asynq.Config{Concurrency: w.Callers, LogLevel: asynq.ErrorLevel})
 	err = worker.Start(asynq.HandlerFunc(func(context.Context, *asynq.Task) error {
 		if int(handled.Add(1)) == jobs {
 			close(allHandled)
@@ -47,8 +49,8 @@ func (w *workload) asynq(ctx context.Context) (int, error) {
 }
 
 // awaitProcessed waits until asynq has recorded the results of its handlers.
-func (w *workload) awaitProcessed(ctx context.Context, jobs int) error {
-	client := redis.NewClient(&redis.Options{Addr: w.addr})
+func (w *program) awaitProcessed(ctx context.Context, jobs int) error {
+	client := redis.NewClient(&redis.Options{Addr: w.Addr})
 	defer client.Close()
 	for {
 		n, err := client.Get(ctx, "asynq:{default}:processed").Int()

@@ -7,20 +7,22 @@ import (
 	"context"
 	"fmt"
 	"net"
+
+	"github.com/millrace-io/millrace/bench/workload"
 )
 
 // connect opens a connection for each unit and sends no handshake, like a PHP script.
-func (w *workload) connect(ctx context.Context) (int, error) {
+func (w *program) connect(ctx context.Context) (int, error) {
 	const commands = "*5\r\n$4\r\nXADD\r\n$6\r\nstream\r\n$1\r\n*\r\n$1\r\nf\r\n$%d\r\n%s\r\n" +
 		"*4\r\n$4\r\nHSET\r\n$4\r\nhash\r\n$%d\r\n%s\r\n$4\r\ndone\r\n"
 	var dialer net.Dialer
-	return w.call(func(_ int, id string) error {
-		conn, err := dialer.DialContext(ctx, "tcp", w.addr)
+	return w.Call(func(_ int, id string) error {
+		conn, err := dialer.DialContext(ctx, "tcp", w.Addr)
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
-		if _, err := fmt.Fprintf(conn, commands, len(payload), payload, len(id), id); err != nil {
+		if _, err := fmt.Fprintf(conn, commands, len(workload.Payload), workload.Payload, len(id), id); err != nil {
 			return err
 		}
 		replies := bufio.NewReader(conn)

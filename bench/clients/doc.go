@@ -13,8 +13,8 @@
 // A unit of a client library adds an entry to the key "stream" and a field to the key "hash". A
 // unit of a job queue adds a job. After the last one, as many handlers as callers run the jobs.
 //
-// The library/... cases use only this command. Their workloads are named LIBRARY/add, LIBRARY/drain
-// and LIBRARY/failing; see library.go.
+// The library/... cases use this command and ../river. Their workloads are named LIBRARY/add, LIBRARY/drain
+// and LIBRARY/failing; see ../workload.
 //
 // A program prints three numbers: the completed units, the seconds that they took, and its own CPU
 // seconds during that time. It exits with a nonzero status at the first error.

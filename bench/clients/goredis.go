@@ -8,25 +8,27 @@ import (
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/bench/workload"
 )
 
-func (w *workload) goRedisPipeline(ctx context.Context) (int, error) {
-	client := redis.NewClient(&redis.Options{Addr: w.addr})
+func (w *program) goRedisPipeline(ctx context.Context) (int, error) {
+	client := redis.NewClient(&redis.Options{Addr: w.Addr})
 	defer client.Close()
-	return w.call(func(_ int, id string) error { return execUnit(ctx, client.Pipeline(), id) })
+	return w.Call(func(_ int, id string) error { return execUnit(ctx, client.Pipeline(), id) })
 }
 
-func (w *workload) goRedisMulti(ctx context.Context) (int, error) {
-	client := redis.NewClient(&redis.Options{Addr: w.addr})
+func (w *program) goRedisMulti(ctx context.Context) (int, error) {
+	client := redis.NewClient(&redis.Options{Addr: w.Addr})
 	defer client.Close()
-	return w.call(func(_ int, id string) error { return execUnit(ctx, client.TxPipeline(), id) })
+	return w.Call(func(_ int, id string) error { return execUnit(ctx, client.TxPipeline(), id) })
 }
 
 // goRedisWatch gives each caller its own key, so that no transaction is aborted.
-func (w *workload) goRedisWatch(ctx context.Context) (int, error) {
-	client := redis.NewClient(&redis.Options{Addr: w.addr})
+func (w *program) goRedisWatch(ctx context.Context) (int, error) {
+	client := redis.NewClient(&redis.Options{Addr: w.Addr})
 	defer client.Close()
-	return w.call(func(caller int, id string) error {
+	return w.Call(func(caller int, id string) error {
 		key := "counter:" + strconv.Itoa(caller)
 		return client.Watch(ctx, func(tx *redis.Tx) error {
 			n, err := tx.Get(ctx, key).Int()
@@ -42,7 +44,7 @@ func (w *workload) goRedisWatch(ctx context.Context) (int, error) {
 
 // execUnit adds the commands of a unit to a pipeline, and runs the pipeline.
 func execUnit(ctx context.Context, pipe redis.Pipeliner, id string) error {
-	pipe.XAdd(ctx, &redis.XAddArgs{Stream: "stream", Values: []string{"f", payload}})
+	pipe.XAdd(ctx, &redis.XAddArgs{Stream: "stream", Values: []string{"f", workload.Payload}})
 	pipe.HSet(ctx, "hash", id, "done")
 	_, err := pipe.Exec(ctx)
 	return err

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hibiken/asynq"
+
+	"github.com/millrace-io/millrace/bench/workload"
 )
 
 type asynqLibrary struct {
@@ -16,12 +18,12 @@ type asynqLibrary struct {
 	queue  string
 }
 
-func openAsynq(addr, queue string) (library, error) {
+func openAsynq(addr, queue string) (workload.Library, error) {
 	server := asynq.RedisClientOpt{Addr: addr}
 	return asynqLibrary{asynq.NewClient(server), server, queue}, nil
 }
 
-func (l asynqLibrary) add(ctx context.Context, t task) error {
+func (l asynqLibrary) Add(ctx context.Context, t workload.Task) error {
 	data, err := json.Marshal(t)
 	if err != nil {
 		return err
@@ -30,15 +32,15 @@ func (l asynqLibrary) add(ctx context.Context, t task) error {
 	return err
 }
 
-func (l asynqLibrary) work(ctx context.Context, concurrency int, handle func(task) error) error {
+func (l asynqLibrary) Work(ctx context.Context, concurrency int, handle func(workload.Task) error) error {
 	worker := asynq.NewServer(l.server, asynq.Config{
 		Concurrency:    concurrency,
 		Queues:         map[string]int{l.queue: 1},
-		RetryDelayFunc: func(int, error, *asynq.Task) time.Duration { return backoff },
+		RetryDelayFunc: func(int, error, *asynq.Task) time.Duration { return workload.Backoff },
 		LogLevel:       asynq.ErrorLevel,
 	})
 	err := worker.Start(asynq.HandlerFunc(func(_ context.Context, job *asynq.Task) error {
-		var t task
+		var t workload.Task
 		if err := json.Unmarshal(job.Payload(), &t); err != nil {
 			return err
 		}
@@ -52,7 +54,7 @@ func (l asynqLibrary) work(ctx context.Context, concurrency int, handle func(tas
 	return nil
 }
 
-func (l asynqLibrary) counts(context.Context) (added, succeeded int, err error) {
+func (l asynqLibrary) Counts(context.Context) (added, succeeded int, err error) {
 	inspector := asynq.NewInspector(l.server)
 	defer inspector.Close()
 	info, err := inspector.GetQueueInfo(l.queue)

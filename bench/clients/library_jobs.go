@@ -6,11 +6,12 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/millrace-io/millrace/bench/workload"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/jobs"
 )
 
-var taskType = jobs.Type[task, jobs.None]{Name: "job", Retry: messaging.Retry{Min: backoff}}
+var taskType = jobs.Type[workload.Task, jobs.None]{Name: "job", Retry: messaging.Retry{Min: workload.Backoff}}
 
 // jobsLibrary is the Go library with typed jobs.
 type jobsLibrary struct {
@@ -18,18 +19,18 @@ type jobsLibrary struct {
 	name string
 }
 
-func openJobs(addr, name string) (library, error) {
+func openJobs(addr, name string) (workload.Library, error) {
 	queue, err := jobs.Open("redis://"+addr, name)
 	return jobsLibrary{queue, name}, err
 }
 
-func (l jobsLibrary) add(ctx context.Context, t task) error {
+func (l jobsLibrary) Add(ctx context.Context, t workload.Task) error {
 	_, err := taskType.Add(ctx, l.Queue, t)
 	return err
 }
 
-func (l jobsLibrary) work(ctx context.Context, concurrency int, handle func(task) error) error {
-	worker := jobs.Worker(l.Queue, taskType.Handle(func(_ context.Context, t task) (jobs.None, error) {
+func (l jobsLibrary) Work(ctx context.Context, concurrency int, handle func(workload.Task) error) error {
+	worker := jobs.Worker(l.Queue, taskType.Handle(func(_ context.Context, t workload.Task) (jobs.None, error) {
 		return jobs.None{}, handle(t)
 	}))
 	worker.Concurrency = concurrency
@@ -37,6 +38,6 @@ func (l jobsLibrary) work(ctx context.Context, concurrency int, handle func(task
 	return worker.Run(ctx)
 }
 
-func (l jobsLibrary) counts(ctx context.Context) (added, succeeded int, err error) {
+func (l jobsLibrary) Counts(ctx context.Context) (added, succeeded int, err error) {
 	return streamCounts(ctx, l.Broker(), l.name)
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/millrace-io/millrace/bench/workload"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
@@ -17,7 +18,7 @@ type messagingLibrary struct {
 	topic    string
 }
 
-func openMessaging(addr, topic string) (library, error) {
+func openMessaging(addr, topic string) (workload.Library, error) {
 	broker, err := millrace.Open("redis://" + addr)
 	if err != nil {
 		return nil, err
@@ -25,7 +26,7 @@ func openMessaging(addr, topic string) (library, error) {
 	return messagingLibrary{broker, &messaging.Producer{Broker: broker}, topic}, nil
 }
 
-func (l messagingLibrary) add(ctx context.Context, t task) error {
+func (l messagingLibrary) Add(ctx context.Context, t workload.Task) error {
 	data, err := json.Marshal(t)
 	if err != nil {
 		return err
@@ -33,16 +34,16 @@ func (l messagingLibrary) add(ctx context.Context, t task) error {
 	return l.producer.Publish(ctx, messaging.Message{Topic: l.topic, Value: data})
 }
 
-func (l messagingLibrary) work(ctx context.Context, concurrency int, handle func(task) error) error {
+func (l messagingLibrary) Work(ctx context.Context, concurrency int, handle func(workload.Task) error) error {
 	worker := messaging.Consumer{
 		Broker: l.Broker, Topics: []string{l.topic}, Group: "workers", Concurrency: concurrency,
-		Retry:   messaging.Retry{Min: backoff},
-		Handler: messaging.JSON(func(_ context.Context, _ messaging.Message, t task) error { return handle(t) }),
+		Retry:   messaging.Retry{Min: workload.Backoff},
+		Handler: messaging.JSON(func(_ context.Context, _ messaging.Message, t workload.Task) error { return handle(t) }),
 	}
 	return worker.Run(ctx)
 }
 
-func (l messagingLibrary) counts(ctx context.Context) (added, succeeded int, err error) {
+func (l messagingLibrary) Counts(ctx context.Context) (added, succeeded int, err error) {
 	return streamCounts(ctx, l.Broker, l.topic)
 }
 
