@@ -46,6 +46,7 @@ func Letter(d *Delivery, s Subscription, cause error) Message {
 	m.ID += "." + s.Group
 	m.DedupKey = m.Origin
 	m.Topic = s.Letters(d.Topic)
+	m.Time = time.Now() // retention by age must not count the age of the message
 	return m
 }
 

@@ -31,6 +31,9 @@ type Message struct {
 	// Plain is set on delivery if the message is a stream entry without the field data, such as a job
 	// from Node.js or Python. Value is then a JSON object of its fields, as strings. Publish ignores it.
 	Plain bool
+	// Native is set on delivery from Kafka, to the record. A Publish to Kafka takes from it what the other
+	// fields cannot express, such as an empty key that is not null.
+	Native any
 }
 
 // Handler processes a message. If it returns nil, the message is acknowledged. After an error, Classify decides what happens to

@@ -104,10 +104,7 @@ func (s *suite) order() {
 // A message that fails permanently becomes a dead letter, with the reason.
 func (s *suite) deadLetters() {
 	b := s.open()
-	dead := s.topic + ".dead"
-	if !s.lacks.HashTags {
-		dead = "{" + s.topic + "}.dead"
-	}
+	dead := s.deadLetterTopic()
 	deadLetters := make(chan messaging.Message, 10)
 	s.consume(s.open(), func(_ context.Context, m messaging.Message) error { deadLetters <- m; return nil }, func(c *messaging.Consumer) { c.Topics, c.Group = []string{dead}, "watch" })
 	if s.lacks.History {
@@ -152,6 +149,38 @@ func (s *suite) deadLetters() {
 	case <-time.After(waitTimeout):
 		s.Fatal("timed out waiting for the redriven message")
 	}
+}
+
+// A dead letter has the time of its failure, so that retention by age keeps it.
+func (s *suite) deadLetterTime() {
+	b := s.open()
+	source := s.subscribe(b, messaging.Subscription{Group: "g"})
+	old := messaging.Message{Topic: s.topic, Time: time.Now().AddDate(0, 0, -2)}
+	if err := (&messaging.Producer{Broker: b}).Publish(s.Context(), old); err != nil {
+		s.Fatal(err)
+	}
+	first := func(source messaging.Source) *messaging.Delivery {
+		var ds []*messaging.Delivery
+		s.until("a message arrives", func() bool {
+			ds, _ = source.Receive(s.Context(), 1) // after an error the next call retries
+			return len(ds) > 0
+		})
+		return ds[0]
+	}
+	if err := source.Bury(s.Context(), first(source), messaging.Permanent(errors.New("no such address"))); err != nil {
+		s.Fatal(err)
+	}
+	s.topic = s.deadLetterTopic()
+	if d := first(s.subscribe(b, messaging.Subscription{Group: "g"})); d.Time.Before(old.Time.AddDate(0, 0, 1)) {
+		s.Errorf("the dead letter has the time %v", d.Time)
+	}
+}
+
+func (s *suite) deadLetterTopic() string {
+	if s.lacks.HashTags {
+		return s.topic + ".dead"
+	}
+	return "{" + s.topic + "}.dead"
 }
 
 // The messages of a crashed member are redelivered to another member, with a higher Attempt.

@@ -51,7 +51,7 @@ func (s *suite) foreignArrive(headers map[string]string) {
 			close(last)
 			return nil
 		}
-		if !maps.Equal(m.Headers, headers) || m.ID == "" || m.ID != "again" && ids[m.ID] {
+		if !maps.Equal(m.Headers, headers) || m.ID == "" || m.Time.IsZero() || (m.ID != "again" && ids[m.ID]) {
 			s.Errorf("got %+v", m)
 		}
 		if identities[[2]string{m.ID, m.Origin}] {

@@ -48,6 +48,7 @@ func Run(t *testing.T, open func(testing.TB) messaging.Broker, lacks Lacks) {
 		{"AGroupFromNowMissesNothing", (*suite).fromNow, !lacks.Groups},
 		{"OrderWithFailures", (*suite).order, !lacks.Groups},
 		{"AttemptsAndDeadLetters", (*suite).deadLetters, !lacks.Groups},
+		{"DeadLettersHaveTheTimeOfTheFailure", (*suite).deadLetterTime, !lacks.Groups},
 		{"DeadMembersWork", (*suite).deadMember, !lacks.Groups},
 		{"ReleasedAtOnce", (*suite).released, !lacks.Groups},
 		{"PublishedTwice", (*suite).publishedTwice, !lacks.Remembers},

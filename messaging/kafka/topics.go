@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -41,11 +42,63 @@ func (b *Broker) createDeadLetterTopics(ctx context.Context, s *messaging.Subscr
 	for name, t := range topics {
 		err := t.Err
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
-			_, err = admin.CreateTopic(ctx, -1, -1, nil, name) // with the cluster's defaults
+			err = createDeadLetterTopic(ctx, admin, name, s.Topics)
 		}
 		if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) && !errors.Is(err, kerr.LeaderNotAvailable) { // LeaderNotAvailable: the topic is new
 			return failure(fmt.Errorf("create dead-letter topic %s: %w", name, err))
 		}
+	}
+	return nil
+}
+
+const (
+	configMaxBytes = "max.message.bytes"
+	// letterHeadroom is the space for the headers that a dead letter adds.
+	letterHeadroom = 64 << 10
+)
+
+// createDeadLetterTopic creates a topic that accepts what the source topics do. If the user may not read their settings, or a policy
+// forbids them, the topic gets the cluster's defaults.
+func createDeadLetterTopic(ctx context.Context, admin *kadm.Client, name string, sources []string) error {
+	configs := map[string]*string{"cleanup.policy": new("delete")} // compaction would reject records without a key, and delete others
+	if limit := maxMessageBytes(ctx, admin, sources...); limit > 0 {
+		configs[configMaxBytes] = new(strconv.Itoa(min(limit, maxRecord) + letterHeadroom))
+	}
+	_, err := admin.CreateTopic(ctx, -1, -1, configs, name)
+	if isAny(err, kerr.PolicyViolation, kerr.InvalidConfig) {
+		_, err = admin.CreateTopic(ctx, -1, -1, nil, name)
+	}
+	return err
+}
+
+// maxMessageBytes returns the largest size limit of some topics, or 0 if none is known.
+func maxMessageBytes(ctx context.Context, admin *kadm.Client, topics ...string) (limit int) {
+	described, _ := admin.DescribeTopicConfigs(ctx, topics...)
+	for _, topic := range described {
+		for _, c := range topic.Configs {
+			if c.Key == configMaxBytes {
+				n, _ := strconv.Atoi(c.MaybeValue())
+				limit = max(limit, n)
+			}
+		}
+	}
+	return limit
+}
+
+// makeSpaceFor raises the size limit of a dead-letter topic that has rejected a message. The topic may be older than the limit of its
+// source, or the original may have been compressed better.
+func (b *Broker) makeSpaceFor(ctx context.Context, deadLetter *messaging.Message) error {
+	admin, size := kadm.NewClient(b.client), sizeOf(record(deadLetter))+letterHeadroom
+	if maxMessageBytes(ctx, admin, deadLetter.Topic) >= size {
+		return nil
+	}
+	raise := kadm.AlterConfig{Op: kadm.SetConfig, Name: configMaxBytes, Value: new(strconv.Itoa(size))}
+	altered, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{raise}, deadLetter.Topic)
+	if err == nil && len(altered) > 0 {
+		err = altered[0].Err
+	}
+	if err != nil {
+		return failure(fmt.Errorf("raise %s of %s to %d: %w", configMaxBytes, deadLetter.Topic, size, err))
 	}
 	return nil
 }

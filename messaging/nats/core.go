@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -30,12 +31,18 @@ func (b *CoreBroker) Publish(ctx context.Context, msgs ...messaging.Message) err
 		return err
 	}
 	topics := make([]string, len(msgs))
+	all := make([]*nats.Msg, len(msgs))
+	limit := int(b.nc.MaxPayload()) // 0 before the first connection
+	// Check all before sending any, or the caller would publish the earlier ones again.
 	for i := range msgs {
-		topics[i] = msgs[i].Topic
+		topics[i], all[i] = msgs[i].Topic, toNATS(&msgs[i])
+		if len(msgs) > 1 && limit > 0 && all[i].Size()-len(topics[i]) > limit {
+			return failure(nats.ErrMaxPayload)
+		}
 	}
 	return b.confirmed(ctx, "Publish", topics, func() error {
-		for i := range msgs {
-			err := b.nc.PublishMsg(toNATS(&msgs[i]))
+		for _, m := range all {
+			err := b.nc.PublishMsg(m)
 			if err != nil {
 				return err
 			}
@@ -99,6 +106,9 @@ func (l *listener) Receive(ctx context.Context, limit int) (out []*messaging.Del
 		l.n++
 		d := &messaging.Delivery{Message: fromNATS(m.Subject, m.Header, m.Data, rand.Text), Receipt: l.n}
 		d.ID = cmp.Or(d.ID, rand.Text())
+		if d.Time.IsZero() {
+			d.Time = time.Now()
+		}
 		out = append(out, d)
 	}
 	return out, nil

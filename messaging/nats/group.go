@@ -27,6 +27,10 @@ func fullName(group string, topics []string) string { return group + "-" + strin
 
 // join finds the group's durable consumer, or creates it. It sets the consumer's lease to that of this member.
 func (m *member) join(ctx context.Context) error {
+	if len(m.s.Topics) > 1 && m.hasOneFilter() {
+		return messaging.Permanent(fmt.Errorf("%w: NATS %s cannot read the topics %q in one group: use a consumer or route for each, or upgrade to NATS 2.10",
+			errors.ErrUnsupported, m.b.core.nc.ConnectedServerVersion(), m.s.Topics))
+	}
 	full := fullName(m.s.Group, m.s.Topics)
 	name := nameSanitizer.Replace(full)
 	consumer, err := m.stream.Consumer(ctx, name)
@@ -43,8 +47,9 @@ func (m *member) join(ctx context.Context) error {
 	case errors.Is(err, jetstream.ErrConsumerNotFound):
 		c := jetstream.ConsumerConfig{
 			Durable: name, Description: m.s.Group,
-			AckPolicy: jetstream.AckExplicitPolicy, AckWait: m.s.Lease, MaxDeliver: -1, MaxAckPending: -1, FilterSubjects: m.s.Topics,
+			AckPolicy: jetstream.AckExplicitPolicy, AckWait: m.s.Lease, MaxDeliver: -1, MaxAckPending: -1,
 		}
+		m.setFilter(&c)
 		if m.s.FromNow {
 			c.DeliverPolicy = jetstream.DeliverNewPolicy
 		}
@@ -52,9 +57,12 @@ func (m *member) join(ctx context.Context) error {
 		if errors.Is(err, jetstream.ErrConsumerExists) {
 			return m.join(ctx) // another member created it concurrently
 		}
-	case err == nil && consumer.CachedInfo().Config.AckWait != m.s.Lease:
+	case err == nil && consumer.CachedInfo().Config.AckWait != m.s.Lease, err == nil && len(topicsOf(&consumer.CachedInfo().Config)) == 0:
 		c := consumer.CachedInfo().Config
 		c.AckWait = m.s.Lease
+		if len(topicsOf(&c)) == 0 { // created on NATS 2.9 by version 0.8.0 or older
+			m.setFilter(&c)
+		}
 		consumer, err = m.stream.UpdateConsumer(ctx, c)
 	}
 	if err != nil {
@@ -62,6 +70,22 @@ func (m *member) join(ctx context.Context) error {
 	}
 	m.consumer = consumer
 	return nil
+}
+
+// hasOneFilter reports whether the server is older than 2.10. It then silently ignores FilterSubjects.
+func (m *member) hasOneFilter() bool {
+	var major, minor int
+	_, err := fmt.Sscanf(m.b.core.nc.ConnectedServerVersion(), "%d.%d", &major, &minor)
+	return err == nil && major == 2 && minor < 10
+}
+
+// setFilter uses FilterSubject only where it must, because the request then needs another permission.
+func (m *member) setFilter(c *jetstream.ConsumerConfig) {
+	if m.hasOneFilter() {
+		c.FilterSubject = m.s.Topics[0]
+	} else {
+		c.FilterSubjects = m.s.Topics
+	}
 }
 
 // ours reports whether a consumer belongs to the group. Version 0.2.0 did not store the group's name in it.

@@ -130,7 +130,7 @@ func (b *StreamBroker) Subscribe(ctx context.Context, s messaging.Subscription) 
 	if s.Group == "" {
 		return b.core.Subscribe(ctx, s)
 	}
-	m := &member{b: b, stream: stream, s: s, held: map[uint64]*held{}}
+	m := &member{b: b, stream: stream, s: s, held: map[receipt]*held{}}
 	if err := m.join(ctx); err != nil {
 		return nil, err
 	}

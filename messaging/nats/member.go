@@ -21,7 +21,13 @@ type member struct {
 	consumer jetstream.Consumer
 
 	mu   sync.Mutex
-	held map[uint64]*held // by stream sequence number, which is the receipt
+	held map[receipt]*held
+}
+
+// receipt identifies a message. Sequence numbers restart when a stream is recreated.
+type receipt struct {
+	sequence uint64
+	stored   int64 // the Unix time in nanoseconds
 }
 
 // held is a message that this member holds until its lease expires. The lease begins when the server sends the message, and the server
@@ -56,10 +62,11 @@ func (m *member) track(batch jetstream.MessageBatch, err error) (out []*messagin
 		if err != nil {
 			return out, err
 		}
-		position := func() string { // sequence numbers restart when a stream is recreated
-			return fmt.Sprintf("%d/%s/%d", about.Timestamp.UnixNano(), about.Stream, about.Sequence.Stream)
+		r := receipt{about.Sequence.Stream, about.Timestamp.UnixNano()}
+		position := func() string {
+			return fmt.Sprintf("%d/%s/%d", r.stored, about.Stream, r.sequence)
 		}
-		d := &messaging.Delivery{Message: fromNATS(msg.Subject(), msg.Headers(), msg.Data(), position), Receipt: about.Sequence.Stream}
+		d := &messaging.Delivery{Message: fromNATS(msg.Subject(), msg.Headers(), msg.Data(), position), Receipt: r}
 		d.Attempt = int(about.NumDelivered)
 		if d.ID == "" { // published by another program
 			d.ID = fmt.Sprintf("%s/%d", about.Stream, about.Sequence.Stream)
@@ -68,7 +75,7 @@ func (m *member) track(batch jetstream.MessageBatch, err error) (out []*messagin
 			d.Time = about.Timestamp
 		}
 		m.mu.Lock()
-		m.held[about.Sequence.Stream] = &held{msg, time.Now().Add(m.s.Lease * 3 / 4)}
+		m.held[r] = &held{msg, time.Now().Add(m.s.Lease * 3 / 4)}
 		m.mu.Unlock()
 		out = append(out, d)
 	}
@@ -83,14 +90,14 @@ func (m *member) each(ds []*messaging.Delivery, done bool, f func(*held) error) 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, d := range ds {
-		number := d.Receipt.(uint64)
-		h := m.held[number]
+		r := d.Receipt.(receipt)
+		h := m.held[r]
 		if h == nil {
 			continue
 		}
 		err = errors.Join(err, f(h))
 		if err == nil && done {
-			delete(m.held, number)
+			delete(m.held, r)
 		}
 	}
 	return err
@@ -115,7 +122,7 @@ func (m *member) Renew(_ context.Context, ds ...*messaging.Delivery) (lost []*me
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, d := range ds {
-		if h := m.held[d.Receipt.(uint64)]; h == nil || now.After(h.until) {
+		if h := m.held[d.Receipt.(receipt)]; h == nil || now.After(h.until) {
 			lost = append(lost, d)
 		}
 	}
@@ -130,7 +137,7 @@ func (m *member) Release(_ context.Context, ds ...*messaging.Delivery) error {
 // Bury implements messaging.Source.
 func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) error {
 	deadLetter := messaging.Letter(d, m.s, cause)
-	deadLetter.ID += fmt.Sprintf(".%d", d.Receipt) // two messages may have the same ID, and JetStream would drop the second dead letter
+	deadLetter.ID += fmt.Sprintf(".%d", d.Receipt.(receipt).sequence) // two messages may have the same ID, and JetStream would drop the second dead letter
 	if err := m.b.Publish(ctx, deadLetter); err != nil {
 		return err
 	}

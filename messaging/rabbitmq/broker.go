@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
@@ -84,17 +85,22 @@ func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 		return err
 	}
 	defer b.link.closeOnCancel(ctx)()
-	for len(msgs) > 0 {
-		n := min(len(msgs), maxReturned)
-		if err := b.publish(ctx, msgs[:n]); err != nil {
+	stored := make([]bool, len(msgs))
+	for at := 0; at < len(msgs); at += maxReturned {
+		end := min(len(msgs), at+maxReturned)
+		err := b.publish(ctx, msgs[at:end], stored[at:end])
+		if err != nil && slices.Contains(stored, true) {
+			return &messaging.PartialError{Broker: b, Stored: stored, Err: err}
+		}
+		if err != nil {
 			return err
 		}
-		msgs = msgs[n:]
 	}
 	return nil
 }
 
-func (b *Broker) publish(ctx context.Context, msgs []messaging.Message) error {
+// publish sets stored[i] if the queues have confirmed message i.
+func (b *Broker) publish(ctx context.Context, msgs []messaging.Message, stored []bool) error {
 	all := make([]amqp.Publishing, len(msgs))
 	for i := range msgs { // check all before sending any, or the caller would publish the earlier ones again
 		all[i] = publishing(&msgs[i])
@@ -118,22 +124,28 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message) error {
 			return b.cause(ctx, err)
 		}
 	}
-	for _, c := range confirms {
-		if ok, err := c.WaitContext(ctx); err != nil {
+	for i, c := range confirms {
+		var err error
+		if stored[i], err = c.WaitContext(ctx); err != nil {
+			clear(stored)
 			return err
-		} else if !ok {
-			return b.cause(ctx, errors.New("the server did not accept the message"))
 		}
 	}
 	select { // an unroutable message is returned before it is confirmed
-	case r := <-b.returned:
-		for len(b.returned) > 0 {
-			<-b.returned
+	case r, open := <-b.returned:
+		if open {
+			clear(stored)
+			for len(b.returned) > 0 {
+				<-b.returned
+			}
+			return fmt.Errorf("no group has subscribed to %s: %s", r.Exchange, r.ReplyText)
 		}
-		return fmt.Errorf("no group has subscribed to %s: %s", r.Exchange, r.ReplyText)
 	default:
-		return nil
 	}
+	if slices.Contains(stored, false) {
+		return b.cause(ctx, errors.New("the server did not accept the message"))
+	}
+	return nil
 }
 
 // cause returns the server's reason for closing the channel, if any, and otherwise err. The server closes the channel to reject an

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"time"
@@ -99,6 +98,9 @@ func message(topic string, d *amqp.Delivery) messaging.Message {
 			headers[name] = append(headers[name], value)
 		}
 	}
+	if m.Time.IsZero() {
+		m.Time = time.Now()
+	}
 	if m.ID == "" {
 		m.ID = rand.Text()
 	}
@@ -134,7 +136,7 @@ func text(value any) string {
 	case time.Time:
 		return v.UTC().Format(time.RFC3339)
 	case amqp.Table, []any:
-		out, err := json.Marshal(v)
+		out, err := messaging.EncodeJSON(v)
 		if err != nil || bytes.Contains(out, []byte(`\ufffd`)) { // JSON has no NaN, and replaces bytes that are not UTF-8
 			return fmt.Sprintf("%#v", v)
 		}
