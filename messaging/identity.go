@@ -2,9 +2,12 @@ package messaging
 
 import "strings"
 
+// OriginOnly is the prefix of a DedupKey that becomes the Origin of the message, but is ignored for deduplication.
+const OriginOnly = "origin-only:"
+
 // Identity returns the key by which a provider deduplicates: the ID, plus the DedupKey if there is one.
 func (m *Message) Identity() string {
-	if m.DedupKey == "" {
+	if m.DedupKey == "" || strings.HasPrefix(m.DedupKey, OriginOnly) {
 		return m.ID
 	}
 	return m.ID + "\x1f" + m.DedupKey

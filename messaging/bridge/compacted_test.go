@@ -119,8 +119,8 @@ func TestCopyOfACompactedStreamEndsWithItsKeysAndValues(t *testing.T) {
 					t.Errorf("key %d is %v in the copy, want %v", sku, got, want)
 				}
 			}
-			if info := f.do("XQ.INFO prices bridge.r"); !strings.Contains(info, "ORDERBY sku") {
-				t.Errorf("the group is not ordered by the key: %s", info)
+			if info := f.do("XQ.INFO prices bridge.r"); !strings.Contains(info, "EXCLUSIVE") || strings.Contains(info, "ORDERBY") {
+				t.Errorf("the group does not keep the order of the stream: %s", info)
 			}
 		})
 	}

@@ -46,18 +46,18 @@ func (b *Bridge) problems() (lines []string) {
 		}
 	}
 	for _, r := range b.routes {
-		source, held, target := r.state.failure()
-		if source != nil {
-			add("route %s cannot receive from %s: %v", r.Name, r.From.Name, source)
+		f := r.state.failures()
+		if f.source != nil {
+			add("route %s cannot receive from %s: %v", r.Name, r.From.Name, f.source)
 		}
-		if target != nil {
-			add("route %s cannot publish to %s (pending messages: %d): %v", r.Name, r.To.Name, held, target)
+		if f.target != nil {
+			add("route %s cannot publish to %s (pending messages: %d): %v", r.Name, r.To.Name, len(r.state.held()), f.target)
 		}
-		if err := r.state.ackFailure(); err != nil {
-			add("route %s cannot acknowledge messages in %s: %v", r.Name, r.From.Name, err)
+		if f.ack != nil {
+			add("route %s cannot acknowledge messages in %s: %v", r.Name, r.From.Name, f.ack)
 		}
-		if refused, err := r.state.deadLetterFailure(); refused > 0 {
-			add("route %s: %s rejected %d dead letters: %v", r.Name, r.From.Name, refused, err)
+		if f.deadLetter != nil {
+			add("route %s: %s rejected %d dead letters: %v", r.Name, r.From.Name, f.deadLetters, f.deadLetter)
 		}
 	}
 	return lines

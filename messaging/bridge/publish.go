@@ -2,6 +2,8 @@ package bridge
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -9,76 +11,119 @@ import (
 	"github.com/millrace-io/millrace/messaging/bridge/systems"
 )
 
-// publishWithin is the timeout of a publish. After it the message waits for a retry.
-const publishWithin = 10 * time.Second
+// maxBatchBytes limits the values of a batch, so that a slow link can publish it within callWithin.
+const maxBatchBytes = 1 << 20
 
-// publisher publishes the messages of a route. While one publish is in flight it collects further messages, and then publishes them in
-// one batch per topic.
-type publisher struct {
-	messaging.Producer
-	clientBatches bool // the system's client batches messages itself
-
-	mu      sync.Mutex // guards the fields below
-	waiting []*pendingMessage
-	busy    bool // the run goroutine is active
-}
-
-// pendingMessage is a queued message, with a channel for its result.
-type pendingMessage struct {
+// output is a message for one target topic.
+type output struct {
 	messaging.Message
-	done chan error
+	of   *transfer
+	sent bool // belongs to the goroutine of its lane
 }
 
-func newPublisher(to *systems.Connection) *publisher {
-	return &publisher{Producer: messaging.Producer{Broker: to.Broker, Timeout: publishWithin}, clientBatches: to.Batches}
+// lanes has a queue of outputs for each target topic. The window bounds them.
+type lanes struct {
+	running sync.WaitGroup
+
+	mu     sync.Mutex
+	queues map[string][]*output // a topic is present while it has a goroutine
 }
 
-// send blocks until the target has accepted a message or the publish has failed. It ignores the cancellation of ctx, but times out
-// soon enough for a shutdown.
-func (p *publisher) send(ctx context.Context, m messaging.Message) error {
-	ctx = context.WithoutCancel(ctx)
-	if p.clientBatches {
-		return p.Publish(ctx, m)
+// add appends outputs, and returns the topics that need a goroutine.
+func (l *lanes) add(outputs []*output) (started []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.queues == nil {
+		l.queues = map[string][]*output{}
 	}
-	s := &pendingMessage{m, make(chan error, 1)}
-	p.mu.Lock()
-	p.waiting = append(p.waiting, s)
-	if !p.busy {
-		p.busy = true
-		go p.run(ctx)
+	for _, o := range outputs {
+		queue, running := l.queues[o.Topic]
+		if !running {
+			started = append(started, o.Topic)
+		}
+		l.queues[o.Topic] = append(queue, o)
 	}
-	p.mu.Unlock()
-	return <-s.done
+	return started
 }
 
-// run publishes until the queue is empty.
-func (p *publisher) run(ctx context.Context) {
-	for {
-		p.mu.Lock()
-		next := p.waiting
-		p.waiting = nil
-		p.busy = len(next) > 0
-		p.mu.Unlock()
-		if len(next) == 0 {
+// next returns the first unsent outputs of a topic. If there are none, its goroutine must end.
+func (l *lanes) next(topic string) []*output {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	queue := slices.DeleteFunc(l.queues[topic], func(o *output) bool { return o.sent || o.of.lost.Load() })
+	if len(queue) == 0 {
+		delete(l.queues, topic)
+		return nil
+	}
+	l.queues[topic] = queue
+	n := 1
+	for size := len(queue[0].Value); n < len(queue) && size+len(queue[n].Value) <= maxBatchBytes; n++ {
+		size += len(queue[n].Value)
+	}
+	return queue[:n]
+}
+
+// runLane publishes the outputs for a topic, one batch at a time. Once ctx is done, it stops at the first failure.
+func (s *session) runLane(ctx context.Context, topic string) {
+	defer s.state.publishFailed(topic, nil)
+	retry := newBackoff(s.logger, "publish to "+topic)
+	for batch := s.lanes.next(topic); batch != nil; batch = s.lanes.next(topic) {
+		err := s.publish(batch)
+		s.state.publishFailed(topic, err)
+		if err == nil {
+			retry.reset()
+		} else if !retry.wait(ctx, err) {
 			return
 		}
-		topics := map[string][]*pendingMessage{}
-		for _, s := range next {
-			topics[s.Topic] = append(topics[s.Topic], s)
-		}
-		var wg sync.WaitGroup
-		for _, group := range topics {
-			wg.Go(func() { p.publishBatch(ctx, group) })
-		}
-		wg.Wait()
 	}
 }
 
-// publishBatch publishes messages of one topic.
-func (p *publisher) publishBatch(ctx context.Context, group []*pendingMessage) {
-	msgs := make([]messaging.Message, len(group))
-	for i, s := range group {
-		msgs[i] = s.Message
+// publish publishes the start of a batch, or all of it. If the target rejects a message, it bisects the batch to find it.
+func (s *session) publish(batch []*output) error {
+	msgs := make([]messaging.Message, len(batch))
+	for i, o := range batch {
+		msgs[i] = o.Message
 	}
-	_ = p.PublishEach(ctx, msgs, func(i int, err error) { group[i].done <- err })
+	ctx, cancel := context.WithTimeout(s.sending, callWithin)
+	defer cancel()
+	if limit := s.to.system.MaxBatch; limit != nil {
+		msgs = msgs[:limit(ctx, msgs)]
+	}
+	began := time.Now()
+	err := (&messaging.Producer{Broker: s.to.system.Broker}).Publish(ctx, msgs...)
+	s.state.nanoseconds.Add(int64(len(msgs)) * int64(time.Since(began)))
+	accepted, rest := s.split(batch[:len(msgs)], err)
+	s.state.published.Add(int64(len(accepted)))
+	s.window.sent(accepted, nil)
+	switch {
+	case len(rest) == 0:
+		return nil
+	case !systems.RefusesMessage(err):
+		s.state.retried.Add(int64(len(rest)))
+		s.state.tries.Add(int64(len(rest)))
+		return err
+	case len(msgs) == 1:
+		s.window.sent(rest, err)
+		return nil
+	}
+	return s.publish(rest[:max(len(rest)/2, 1)]) // the lane continues with the others
+}
+
+// split returns the outputs of a batch that the target has confirmed despite err, and the others.
+func (s *session) split(batch []*output, err error) (accepted, rest []*output) {
+	if err == nil {
+		return batch, nil
+	}
+	partial, is := errors.AsType[*messaging.PartialError](err)
+	if !is || partial.Broker != s.to.system.Broker || len(partial.Stored) != len(batch) {
+		return nil, batch
+	}
+	for i, o := range batch {
+		if partial.Stored[i] {
+			accepted = append(accepted, o)
+		} else {
+			rest = append(rest, o)
+		}
+	}
+	return accepted, rest
 }

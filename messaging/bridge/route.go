@@ -3,20 +3,18 @@ package bridge
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/bridge/routes"
-	"github.com/millrace-io/millrace/messaging/bridge/systems"
 )
 
 const (
 	// pollInterval is how often a route checks for new topics, and retries after an error that an operator must fix.
 	pollInterval = 10 * time.Second
-	// concurrency is how many messages of a route are in flight at a time. The route prefetches four times as many.
-	concurrency = 128
 	// Messages larger than largeMessage are transformed one at a time.
 	largeMessage = 64 << 10
 )
@@ -25,7 +23,6 @@ const (
 type route struct {
 	*routes.Route
 	from, to *connection
-	target   *publisher
 	bridge   *Bridge
 	logger   *slog.Logger
 	stop     context.CancelFunc // cancels run
@@ -43,7 +40,7 @@ func (b *Bridge) open(ctx context.Context, r *routes.Route) (*route, error) {
 	if err != nil {
 		return nil, err
 	}
-	opened := &route{Route: r, from: from, to: to, target: newPublisher(to.system), bridge: b, logger: b.Logger.With("route", r.Name), ended: make(chan struct{})}
+	opened := &route{Route: r, from: from, to: to, bridge: b, logger: b.Logger.With("route", r.Name), ended: make(chan struct{})}
 	opened.state.subscribed(errNotChecked)
 	return opened, nil
 }
@@ -87,13 +84,11 @@ func (r *route) consume(ctx context.Context) error {
 			r.awaitNewTopics(ctx, topics)
 		})
 	}
-	c := messaging.Consumer{
-		Broker: watched{r.from.system.Broker, &r.state}, Topics: topics, Group: "bridge." + r.Name, Handler: r.send, Logger: r.logger,
-		Concurrency: concurrency, Retry: messaging.Retry{Attempts: -1, Max: pollInterval},
-	}
-	defer r.state.consumerEnded()
-	return c.Run(ctx)
+	return r.forward(ctx, topics)
 }
+
+// group returns the route's consumer group in the source.
+func (r *route) group() string { return "bridge." + r.Name }
 
 // topics returns the route's topics, with patterns expanded.
 func (r *route) topics(ctx context.Context) (all []string, err error) {
@@ -118,7 +113,7 @@ func (r *route) topics(ctx context.Context) (all []string, err error) {
 func (r *route) awaitNewTopics(ctx context.Context, known []string) {
 	for ctx.Err() == nil {
 		pause(ctx, pollInterval)
-		found, err := r.topics(ctx) // errors are ignored: the consumer reports them too
+		found, err := r.topics(ctx) // errors are ignored: the session reports them too
 		if err == nil && slices.ContainsFunc(found, func(topic string) bool { return !slices.Contains(known, topic) }) {
 			r.logger.Info("new topics found", "topics", len(found))
 			return
@@ -126,39 +121,32 @@ func (r *route) awaitNewTopics(ctx context.Context, known []string) {
 	}
 }
 
-// send is the route's message handler: it transforms a received message and publishes the results to the target.
-func (r *route) send(ctx context.Context, m messaging.Message) error {
-	if !r.Wants(m.Topic) { // a source that expands wildcards itself also delivers from dead-letter topics, which must be skipped
-		return nil
-	}
-	defer r.state.recordAttempt(time.Now())
-	out, err := r.transform(&m)
-	if err != nil {
-		return messaging.Permanent(err)
-	}
-	if len(out) == 0 {
-		r.state.filtered.Add(1)
-		return nil
-	}
-	for _, sent := range out {
-		err = r.target.send(ctx, sent)
-		if systems.RefusesMessage(err) {
-			return err
-		}
-		if err != nil {
-			r.state.recordRetry(&m, err)
-			return messaging.Unavailable(err)
-		}
-		r.state.published.Add(1)
-	}
-	return nil
-}
+// headerRedrive names the only group that may process a redriven message.
+const headerRedrive = "redrive-to"
 
-// transform returns the messages to publish for a received message.
-func (r *route) transform(m *messaging.Message) ([]messaging.Message, error) {
+// transform returns the messages to publish for a received message. An error makes it a dead letter.
+func (r *route) transform(d *messaging.Delivery) ([]messaging.Message, error) {
+	m := d.Message
+	// A source that expands wildcards itself also delivers from dead-letter topics.
+	if to := m.Headers[headerRedrive]; d.Skipped || !r.Wants(m.Topic) || (to != "" && to != r.group()) {
+		return nil, nil
+	} else if to != "" {
+		m.Headers = maps.Clone(m.Headers)
+		delete(m.Headers, headerRedrive)
+	}
+	if m.Origin == "" && d.JobID != "" {
+		m.Origin = routes.Position(d.JobID)
+	}
 	if len(m.Value) > largeMessage {
 		r.bridge.large.Lock()
 		defer r.bridge.large.Unlock()
 	}
-	return r.Send(m)
+	began := time.Now()
+	out, err := r.Send(&m)
+	r.state.tries.Add(1)
+	r.state.nanoseconds.Add(int64(time.Since(began)))
+	if err == nil && len(out) == 0 {
+		r.state.filtered.Add(1)
+	}
+	return out, err
 }

@@ -78,7 +78,7 @@ func foreignSamples(source string) []sample {
 	const generated = "PXQ5BCMJ2DJ7WZ3LK6T4YHVAEN"
 	return []sample{
 		{id: "7", value: "created"}, {id: "7", value: "paid"}, {id: "7", value: "paid"}, {id: "7", value: "shipped"},
-		{id: generated, value: "opened by " + source}, {id: generated, value: "closed by " + source},
+		{id: generated, value: "opened by " + source}, {id: generated, value: "closed by " + source}, {id: generated, value: "opened by " + source},
 		{},
 		{value: "\x00\xff\r\n", headers: map[string][]string{"blob": {"\xff\x00\xfe"}}},
 		{value: "tags", headers: map[string][]string{"tag": {"b", "a", "b"}}},

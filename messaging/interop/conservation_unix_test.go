@@ -21,7 +21,9 @@ func TestConservationWithRefusals(t *testing.T) {
 		classify(t, rabbitTarget, tooLarge("", asTarget.maxSize, nil))
 	})
 	sources := append(startSystems(t, asSource), rabbitSource)
-	eachAtOnce(t, append(startSystems(t, asTarget), rabbitTarget), func(t *testing.T, target *system) {
+	targets := append(startSystems(t, asTarget), rabbitTarget)
+	t.Run("order", func(t *testing.T) { keepOrder(t, sources, targets) })
+	eachAtOnce(t, targets, func(t *testing.T, target *system) {
 		for _, r := range append([]refusal{{name: "none"}}, target.refusals...) {
 			t.Run(r.name, func(t *testing.T) { conserve(t, sources, target, r) })
 		}

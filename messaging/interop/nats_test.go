@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/brokertest"
 	"github.com/millrace-io/millrace/messaging/nats"
@@ -68,8 +69,12 @@ func TestNATS(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if ds := receive(t, source, 2); ds[0].ID == "" || ds[0].ID == ds[1].ID {
+	ds := receive(t, source, 2)
+	if ds[0].ID == "" || ds[0].ID == ds[1].ID {
 		t.Errorf("the messages of another program have the IDs %q and %q", ds[0].ID, ds[1].ID)
+	}
+	if ds[0].Time.IsZero() {
+		t.Error("the message of another program has no time")
 	}
 }
 
@@ -135,6 +140,32 @@ func TestJetStreamKeepsSettings(t *testing.T) {
 	}
 	if is := about.Config; is.MaxAge != set.MaxAge || is.MaxMsgs != set.MaxMsgs || is.Duplicates != set.Duplicates || is.Subjects[0] != "orders.>" {
 		t.Errorf("the stream has %+v now", is)
+	}
+}
+
+// A consumer would take a new message with the receipt of one that it holds for a redelivery, and skip it.
+func TestJetStreamResumesOnARecreatedStream(t *testing.T) {
+	nc := natsServer(t)(t)
+	js := must.Get(jetstream.New(nc))(t)
+	config := jetstream.StreamConfig{Name: "all", Subjects: []string{"orders"}, Storage: jetstream.MemoryStorage}
+	b := openStream(t, nc, config)
+	defer b.Close()
+	source := must.Get(b.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"orders"}, Group: "g", Lease: time.Hour}))(t)
+	var receipts []any
+	for range 2 {
+		must.OK(t, (&messaging.Producer{Broker: b}).Publish(t.Context(), messaging.Message{Topic: "orders"}))
+		waittest.Until(t, "the message arrives", func() bool {
+			ds, _ := source.Receive(t.Context(), 1) // it reports once that the group was deleted
+			for _, d := range ds {
+				receipts = append(receipts, d.Receipt)
+			}
+			return ds != nil
+		})
+		must.OK(t, js.DeleteStream(t.Context(), config.Name))
+		must.Get(js.CreateStream(t.Context(), config))(t)
+	}
+	if receipts[0] == receipts[1] {
+		t.Errorf("both messages have the receipt %v", receipts[0])
 	}
 }
 

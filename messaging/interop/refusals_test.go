@@ -125,7 +125,7 @@ func kafkaRefusals(cluster *kfake.Cluster) []refusal {
 		{name: "policy", impose: rejecting(kerr.PolicyViolation, all)},
 		{name: "replicas", impose: rejecting(kerr.NotEnoughReplicas, all)},
 		tooLarge("batch size", asTarget.maxBatch, nil),
-		{name: "size in the client", victim: &sample{value: randomBytes(asTarget.maxSize)}},
+		{name: "size beyond a batch of the client", victim: &sample{value: randomBytes(asTarget.maxSize)}},
 		{name: "invalid record", victim: &sample{value: invalid}, impose: rejecting(kerr.InvalidRecord, func(batch []byte) bool { return bytes.Contains(batch, []byte(invalid)) })},
 	}
 }
@@ -142,7 +142,7 @@ func rejectBatches(cluster *kfake.Cluster, code *kerr.Error, rejects func(batch 
 		cluster.KeepControl()
 		response, rejected := r.ResponseKind().(*kmsg.ProduceResponse), false
 		for _, topic := range r.(*kmsg.ProduceRequest).Topics {
-			results := kmsg.ProduceResponseTopic{Topic: topic.Topic}
+			results := kmsg.ProduceResponseTopic{Topic: topic.Topic, TopicID: topic.TopicID}
 			for _, p := range topic.Partitions {
 				result := kmsg.NewProduceResponseTopicPartition()
 				result.Partition, result.ErrorCode = p.Partition, kerr.NotEnoughReplicas.Code

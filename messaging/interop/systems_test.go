@@ -14,7 +14,6 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
@@ -126,7 +125,7 @@ func streamSystem(t *testing.T, name, url string) *system {
 }
 
 // kafkaOptions are for all clients of startKafka's clusters. Compression is off, so that a refusal can search the records.
-var kafkaOptions = []kgo.Opt{kgo.MaxVersions(kversion.V3_8_0()), kgo.ProducerBatchCompression(), kgo.MetadataMinAge(100 * time.Millisecond)}
+var kafkaOptions = []kgo.Opt{kgo.ProducerBatchCompression(), kgo.MetadataMinAge(100 * time.Millisecond)}
 
 func startKafka(t *testing.T, r role) *system {
 	cluster, opts := kafkaCluster(t, kfake.AllowAutoTopicCreation(), kfake.BrokerConfigs(map[string]string{"message.max.bytes": strconv.Itoa(r.maxBatch)}))

@@ -19,19 +19,28 @@ func next[T any](t *testing.T, c <-chan T) T {
 	}
 }
 
+// receiveSome returns the next messages, at least one.
+func receiveSome(t *testing.T, s messaging.Source) []*messaging.Delivery {
+	t.Helper()
+	for deadline := time.Now().Add(30 * time.Second); ; {
+		ds, err := s.Receive(t.Context(), 100)
+		if err != nil || time.Now().After(deadline) {
+			t.Fatalf("messages are missing: %v", err)
+		}
+		if len(ds) > 0 {
+			return ds
+		}
+	}
+}
+
 // receive returns the next n messages.
 func receive(t *testing.T, s messaging.Source, n int) (out []*messaging.Delivery) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); n > 0; {
-		ds, err := s.Receive(t.Context(), 100)
-		if err != nil || time.Now().After(deadline) {
-			t.Fatalf("%d messages are missing: %v", n, err)
-		}
-		n -= len(ds)
-		out = append(out, ds...)
+	for len(out) < n {
+		out = append(out, receiveSome(t, s)...)
 	}
-	if n < 0 {
-		t.Errorf("%d messages too many", -n)
+	if len(out) > n {
+		t.Errorf("%d messages too many", len(out)-n)
 	}
 	return out
 }

@@ -35,6 +35,10 @@ type Broker struct {
 	// Otherwise they do so if its COMPACTBY field is not that of Message.Key. The field is then the default
 	// for Message.Key, and a true TOMBSTONE field is a header. It does not apply to a Consumer with Defaults.
 	ChangeFeeds bool
+	// Serial makes a group deliver each stream or shard in order, also after a lost reply. On Millrace it
+	// sets EXCLUSIVE, and removes the group's order by a field. It is for programs that read a Source
+	// themselves, as the bridge does: a Consumer runs messages concurrently.
+	Serial bool
 	// Logger receives a warning if a topic keeps a longer window than Remember; default slog.Default.
 	Logger *slog.Logger
 

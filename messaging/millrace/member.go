@@ -23,7 +23,11 @@ type receipt struct{ topic, id string }
 // Receive implements messaging.Source.
 func (m *member) Receive(ctx context.Context, limit int) ([]*messaging.Delivery, error) {
 	defer m.renewInTransit(ctx)()
-	out, err := m.receive(ctx, limit)
+	receive := m.receive
+	if m.Serial {
+		receive = m.receiveSerial
+	}
+	out, err := receive(ctx, limit)
 	m.markSuspects(ctx, out)
 	return out, err
 }

@@ -125,6 +125,11 @@ func (m *member) planChange(topic string, l layout, group xqreply.Group) *change
 
 // planOrder replaces the group's order with a named one, or else orders a group without one by key.
 func (m *member) planOrder(c *change, l layout) {
+	if m.Serial {
+		c.setIf(!c.names("EXCLUSIVE"), "EXCLUSIVE")
+		c.remove("ORDERBY", "BATCH", "FAIRBY", "KEYLIMIT", "KEYRATE", "PRIORITYBY")
+		return
+	}
 	if queueopts.Sorting(c.named) != "" {
 		c.remove("ORDERBY", "FAIRBY", "PRIORITYBY")
 		if !hasAny(c.named, "ORDERBY") {

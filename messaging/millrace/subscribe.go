@@ -86,6 +86,8 @@ type member struct {
 	swept   time.Time         // when sweep last claimed the messages of dead members
 	turn    int               // counts reads, to choose the next topic if each is read separately
 
+	interrupted bool // with Serial, the last Receive has failed
+
 	feedChecks map[string]feedCheck // by topic; like layouts, it belongs to Receive
 
 	released          atomic.Bool // messages were released since the last sweep

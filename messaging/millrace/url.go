@@ -23,6 +23,12 @@ const defaultSentinelPort = "26379"
 var errMalformed = errors.New("expected redis[s]://[user:password@]host[:port][/database][?option=value&...], " +
 	"with special characters in passwords percent-encoded")
 
+// CheckURL returns an error if Open would reject a URL. It uses no network.
+func CheckURL(url string) error {
+	_, _, err := parseURL(url)
+	return err
+}
+
 // parseURL returns the client's options. cluster is nil if the URL names one server. The syntax for
 // Sentinels is that of redis.ParseFailoverURL, and the TLS options are those of the Python package.
 func parseURL(text string) (o *redis.Options, cluster *failover.Options, err error) {

@@ -16,6 +16,13 @@ import (
 // published by a route: no messaging provider generates such an Origin.
 const keyPrefix = "bridge."
 
+// positionMark begins an Origin from Position, and so marks the entry ID within a key.
+const positionMark = "~entry:"
+
+// Position returns the Origin for a stream entry that has none, because its ID has the form of a generated one. Another program may
+// have written that ID, and may repeat it.
+func Position(entryID string) string { return positionMark + entryID }
+
 // dedupKeys returns a function that computes the deduplication key of sent for a target topic. sent is the route's output for the
 // received message m. The message ID alone is not unique in the target: other programs reuse IDs, several sources have the same
 // offsets, and two routes can derive different messages from one.
@@ -24,20 +31,29 @@ const keyPrefix = "bridge."
 // that part, so a message that travels in a cycle is recognized. content is a hash of the message that is sent.
 func (r *Route) dedupKeys(m, sent *messaging.Message) func(topic string) string {
 	content := contentHash(sent)
-	key, bridged := strings.CutPrefix(m.Origin, keyPrefix)
+	key, bridged := strings.CutPrefix(strings.TrimPrefix(m.Origin, messaging.OriginOnly), keyPrefix)
 	first, _, _ := strings.Cut(key, ".")
 	if !bridged {
 		received := content
 		if r.key != nil || r.value != nil {
 			received = contentHash(m)
 		}
-		first = sourceHash(r.From, m.Topic, m.Origin, received)
-	}
-	return func(topic string) string {
-		if bridged && first == sourceHash(r.To, topic, "", content) {
-			return "" // the message is back, unchanged, at its original topic; its producer set no DedupKey there either
+		if strings.HasPrefix(m.Origin, positionMark) {
+			first = sourceHash(r.From, m.Topic, "", received) + m.Origin
+		} else {
+			first = sourceHash(r.From, m.Topic, m.Origin, received)
 		}
-		return keyPrefix + first + "." + content
+	}
+	key = keyPrefix + first + "." + content
+	return func(topic string) string {
+		source, _, positioned := strings.Cut(first, positionMark)
+		switch {
+		case !bridged || source != sourceHash(r.To, topic, "", content):
+			return key
+		case positioned: // if the source stores it again, the new position must not make it a new message
+			return messaging.OriginOnly + key
+		}
+		return "" // the message is back, unchanged, at its original topic; its producer set no DedupKey there either
 	}
 }
 

@@ -78,7 +78,7 @@ func (r *Route) Send(m *messaging.Message) (out []messaging.Message, err error) 
 	if err != nil {
 		return nil, inPart("topic", err)
 	}
-	sent := messaging.Message{ID: m.ID, Key: m.Key, Value: m.Value, Headers: m.Headers, Repeated: m.Repeated, Time: m.Time}
+	sent := messaging.Message{ID: m.ID, Key: m.Key, Value: m.Value, Headers: m.Headers, Repeated: m.Repeated, Time: m.Time, Native: m.Native}
 	if r.key != nil {
 		if sent.Key, err = r.key.Text(of); err != nil {
 			return nil, inPart("key", err)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -17,15 +19,34 @@ type jetStream struct {
 	*nats.StreamBroker
 	js   jetstream.JetStream
 	name string // stream name
+
+	refuses atomic.Bool  // the stream rejects new messages while it is full
+	checked atomic.Int64 // the Unix time at which refuses was read
+}
+
+// maxBatch implements Connection.MaxBatch. A full stream can have space again within a batch, so it gets one message at a time.
+func (j *jetStream) maxBatch(ctx context.Context, msgs []messaging.Message) int {
+	if now := time.Now().Unix(); len(msgs) > 1 && j.checked.Load() != now {
+		stream, err := j.js.Stream(ctx, j.name)
+		if err != nil { // Publish creates the stream, or reports the error
+			return 1
+		}
+		j.refuses.Store(stream.CachedInfo().Config.Discard == jetstream.DiscardNew)
+		j.checked.Store(now)
+	}
+	if j.refuses.Load() {
+		return 1
+	}
+	return distinctKeys(ctx, msgs)
 }
 
 // Publish implements messaging.Broker.
-func (j jetStream) Publish(ctx context.Context, msgs ...messaging.Message) error {
+func (j *jetStream) Publish(ctx context.Context, msgs ...messaging.Message) error {
 	return publishLiteral(ctx, j.StreamBroker, msgs)
 }
 
 // Subscribe implements messaging.Broker.
-func (j jetStream) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
+func (j *jetStream) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
 	source, err := j.StreamBroker.Subscribe(ctx, s) // before checkTopics, because Subscribe may create the stream
 	if err != nil {
 		return nil, err
@@ -39,7 +60,7 @@ func (j jetStream) Subscribe(ctx context.Context, s messaging.Subscription) (mes
 }
 
 // checkTopics returns an error if the stream neither accepts nor stores messages for any of the topics.
-func (j jetStream) checkTopics(ctx context.Context, topics []string) error {
+func (j *jetStream) checkTopics(ctx context.Context, topics []string) error {
 	stream, err := j.js.Stream(ctx, j.name)
 	if err != nil {
 		return err

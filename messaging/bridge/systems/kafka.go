@@ -39,9 +39,8 @@ func readKafka(a *address) (opener, error) {
 			return nil, err
 		}
 		return &Connection{
-			Broker:  broker,
-			Batches: true,
-			Ping:    broker.Client().Ping,
+			Broker: broker,
+			Ping:   broker.Client().Ping,
 			Topics: func(ctx context.Context, pattern string) ([]string, error) {
 				topics, err := kadm.NewClient(broker.Client()).ListTopics(ctx)
 				return filter(topics.Names(), pattern), err

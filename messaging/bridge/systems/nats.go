@@ -103,6 +103,7 @@ func readJetStream(a *address) (opener, error) {
 			c.Close()
 			return nil, err
 		}
-		return &Connection{Broker: jetStream{broker, js, name}, Ping: c.FlushWithContext, Topics: nativePattern}, nil
+		stream := &jetStream{StreamBroker: broker, js: js, name: name}
+		return &Connection{Broker: stream, Ping: c.FlushWithContext, Topics: nativePattern, MaxBatch: stream.maxBatch}, nil
 	}, nil
 }

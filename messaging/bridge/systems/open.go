@@ -22,8 +22,9 @@ type Connection struct {
 	Ping func(context.Context) error
 	// Topics returns the topics that match a pattern. It is set only if Address.Patterns is true.
 	Topics func(ctx context.Context, pattern string) ([]string, error)
-	// Batches is true if the client itself batches the messages of concurrent Publish calls.
-	Batches bool
+	// MaxBatch returns how many of the first messages, at least one, may be in one Publish. It is set if the system can fail one
+	// message for a while, but store a later one.
+	MaxBatch func(ctx context.Context, msgs []messaging.Message) int
 }
 
 // Options are client options in addition to those in addresses.
@@ -115,4 +116,16 @@ func (a *address) hosts() []string {
 // filter returns the topics that match a pattern.
 func filter(topics []string, pattern string) []string {
 	return slices.DeleteFunc(topics, func(topic string) bool { return !messaging.Match(pattern, topic) })
+}
+
+// distinctKeys implements Connection.MaxBatch: no key is in a batch twice, so none is reordered.
+func distinctKeys(_ context.Context, msgs []messaging.Message) int {
+	seen := map[string]bool{}
+	for i := range msgs {
+		if seen[msgs[i].Key] {
+			return i
+		}
+		seen[msgs[i].Key] = msgs[i].Key != ""
+	}
+	return len(msgs)
 }

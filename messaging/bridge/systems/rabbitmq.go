@@ -21,6 +21,7 @@ func readRabbitMQ(a *address) (opener, error) {
 			return nil, err
 		}
 		// Publishing no messages just connects, if there is no connection.
-		return &Connection{Broker: broker, Ping: func(ctx context.Context) error { return broker.Publish(ctx) }}, nil
+		ping := func(ctx context.Context) error { return broker.Publish(ctx) }
+		return &Connection{Broker: broker, Ping: ping, MaxBatch: distinctKeys}, nil
 	}, nil
 }

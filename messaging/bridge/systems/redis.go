@@ -19,7 +19,7 @@ import (
 // maxRemember is the longest deduplication window that any server accepts.
 const maxRemember = 30 * 24 * time.Hour
 
-// readRedis parses a Redis or Millrace address. An addr option selects cluster mode.
+// readRedis parses an address of millrace.Open, which may also have the option remember, and those of a Redis Cluster.
 func readRedis(a *address) (opener, error) {
 	var remember time.Duration
 	if text := a.option("remember"); text != "" {
@@ -31,46 +31,21 @@ func readRedis(a *address) (opener, error) {
 			return nil, fmt.Errorf("remember is %s, but must be between 1s and 720h (30 days)", text)
 		}
 	}
-	u := *a.URL
-	u.RawQuery = a.options.Encode()
-	address, cluster := u.String(), a.options.Has("addr")
+	publisher := newRedisAddress(*a.URL, a.options)
 	if !a.options.Has("pool_size") {
 		a.options.Set("pool_size", sourcePoolSize)
 	}
-	u.RawQuery = a.options.Encode()
-	sourceAddress := u.String()
+	source := newRedisAddress(*a.URL, a.options)
 	clear(a.options) // the client parses the other options
-	var err error
-	if cluster {
-		_, err = redis.ParseClusterURL(address)
-	} else {
-		_, err = redis.ParseURL(address)
-	}
-	if err != nil {
-		return nil, errors.New(strings.ReplaceAll(err.Error(), address, "the address"))
+	if err := millrace.CheckURL(publisher.library); err != nil {
+		return nil, err
 	}
 	return func(Options) (*Connection, error) {
-		broker, err := openRedis(address, cluster)
-		if err != nil {
-			return nil, err
+		r := &redisPools{
+			publisher: publisher.open(func(b *millrace.Broker) { b.Remember = remember }),
+			source:    source.open(func(b *millrace.Broker) { b.Remember, b.ChangeFeeds, b.Serial = remember, true, true }),
 		}
-		source, err := openRedis(sourceAddress, cluster)
-		if err != nil {
-			_ = broker.Close() // it has not connected yet
-			return nil, err
-		}
-		broker.Remember = remember
-		source.Remember = remember
-		source.ChangeFeeds = true
-		client := broker.Client()
-		return &Connection{
-			Broker: redisPools{source, broker},
-			Ping:   func(ctx context.Context) error { return client.Ping(ctx).Err() },
-			Topics: func(ctx context.Context, pattern string) ([]string, error) {
-				topics, err := streams(ctx, client, pattern)
-				return filter(topics, pattern), err
-			},
-		}, nil
+		return &Connection{Broker: r, Ping: r.ping, Topics: r.topics}, nil
 	}, nil
 }
 
@@ -80,33 +55,48 @@ const sourcePoolSize = "4096"
 
 // redisPools publishes through a separate connection pool, which blocking reads cannot exhaust. That pool keeps the default size,
 // because a route may publish to many topics at a time.
-type redisPools struct {
-	messaging.Broker
-	publisher messaging.Broker
-}
+type redisPools struct{ source, publisher *lazyBroker }
 
 // Publish implements messaging.Broker.
-func (r redisPools) Publish(ctx context.Context, msgs ...messaging.Message) error {
-	err := r.publisher.Publish(ctx, msgs...)
+func (r *redisPools) Publish(ctx context.Context, msgs ...messaging.Message) error {
+	b, err := r.publisher.get(ctx)
+	if err != nil {
+		return err
+	}
+	err = b.Publish(ctx, msgs...)
 	if partial := new(messaging.PartialError); errors.As(err, &partial) {
 		partial.Broker = r
 	}
 	return err
 }
 
-// Close implements messaging.Broker.
-func (r redisPools) Close() error { return errors.Join(r.Broker.Close(), r.publisher.Close()) }
-
-func openRedis(address string, cluster bool) (*millrace.Broker, error) {
-	if !cluster {
-		return millrace.Open(address)
-	}
-	o, err := redis.ParseClusterURL(address)
+// Subscribe implements messaging.Broker.
+func (r *redisPools) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
+	b, err := r.source.get(ctx)
 	if err != nil {
 		return nil, err
 	}
-	o.MaxRetries, o.ContextTimeoutEnabled = -1, true // no retries in the client: package messaging retries, with the same message IDs
-	return millrace.New(redis.NewClusterClient(o)), nil
+	return b.Subscribe(ctx, s)
+}
+
+// Close implements messaging.Broker.
+func (r *redisPools) Close() error { return errors.Join(r.source.close(), r.publisher.close()) }
+
+func (r *redisPools) ping(ctx context.Context) error {
+	b, err := r.publisher.get(ctx)
+	if err != nil {
+		return err
+	}
+	return b.Client().Ping(ctx).Err()
+}
+
+func (r *redisPools) topics(ctx context.Context, pattern string) ([]string, error) {
+	b, err := r.publisher.get(ctx)
+	if err != nil {
+		return nil, err
+	}
+	topics, err := streams(ctx, b.Client(), pattern)
+	return filter(topics, pattern), err
 }
 
 // glob escapes the special characters of a SCAN pattern.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/failover"
 )
 
 // RefusesMessage reports whether an error of Publish is caused by the message itself, so that other messages would be accepted.
@@ -38,7 +39,11 @@ func RefusesMessage(err error) bool {
 		return errcode.Is(err, redisTooLarge...)
 	}
 	// All other permanent errors come from checks that a client makes before it sends a message.
-	ofConnection := []error{nats.ErrAuthorization, nats.ErrPermissionViolation, nats.ErrConnectionClosed, kgo.ErrClientClosed}
+	ofConnection := []error{
+		nats.ErrAuthorization, nats.ErrPermissionViolation, nats.ErrConnectionClosed, kgo.ErrClientClosed,
+		failover.ErrMisconfigured,
+		errors.ErrUnsupported, // a setting or the version of the server
+	}
 	return !slices.ContainsFunc(ofConnection, func(target error) bool { return errors.Is(err, target) })
 }
 

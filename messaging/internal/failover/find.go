@@ -97,6 +97,7 @@ func (d *Dialer) notFound(failures []error) error {
 	err := &searchError{text: summary + ": " + strings.Join(texts, "; ")}
 	switch {
 	case every(failures, isMisconfigured):
+		err.cause = ErrMisconfigured
 		return messaging.Permanent(err)
 	case every(failures, isUnverified):
 		err.cause = failures[0]
@@ -104,7 +105,10 @@ func (d *Dialer) notFound(failures []error) error {
 	return &net.OpError{Op: "dial", Net: "tcp", Err: err}
 }
 
-// searchError has the text of all failures. It has a cause only if all certificates were rejected.
+// ErrMisconfigured is wrapped by the permanent error of Dial.
+var ErrMisconfigured = errors.New("all addresses reject the login or the name of the master")
+
+// searchError has the text of all failures. It has a cause only if that is the same for all.
 type searchError struct {
 	text  string
 	cause error
