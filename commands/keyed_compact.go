@@ -152,7 +152,7 @@ func isReplaced(c *Call, s *keyspace.StreamValue, l deadLetter) (bool, error) {
 	if id.IsZero() {
 		return !x.IsTombstone(l.fields, c.Level), nil
 	}
-	return id != l.id || !isOriginal(s, l), nil
+	return id != l.id || !isOriginal(s, l, c.Level), nil
 }
 
 // isSuperseded is like isReplaced for an entry of the stream, whose index must be complete.

@@ -294,7 +294,7 @@ func tryRedrive(pr *Prefetcher, o *redrive, args [][]byte) {
 	if dead == nil || s == nil {
 		return
 	}
-	letters, _ := o.find(dead, topic.NameOf(args[2]), args[3])
+	letters, _ := o.find(dead, topic.NameOf(args[2]), args[3], feature.Newest)
 	for _, l := range letters {
 		pr.one(s, l.id, streams.PackEntries)
 		s.RevRange(streams.MinID, l.id) // a reinserted entry joins the block before it

@@ -257,7 +257,8 @@ XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-schedule
 | ` + "`in-flight`" + ` | pending jobs that a consumer owns |
 | ` + "`held`, `waiting`" + ` | pending jobs waiting for a retry, and redriven ones that ORDERBY blocks |
 | ` + "`parked`" + ` | pending jobs that have [failed permanently](queues.md#parked-jobs). The other pending jobs are ready for redelivery |
-| ` + "`backlog` | the work to scale on: `lag` + `pending` - `held` - `parked`; during a pause, `in-flight`" + ` |
+| ` + "`backlog` | the unfinished work: `lag` + `pending` - `held` - `parked`; during a pause, `in-flight`" + ` |
+| ` + "`runnable` | the work to scale on: the part of `backlog`" + ` that has a consumer, or would get one if there were enough. It is at least 1 while jobs wait only for a rate, and at most 1 with EXCLUSIVE. On a topic, that holds for each shard |
 | ` + "`lag-blocked` | the part of `lag`" + ` whose values are held back by ORDERBY, KEYLIMIT or KEYRATE |
 | ` + "`oldest-ms`" + ` | the age of the oldest pending job |
 | ` + "`deliveries`, `redeliveries`, `acked`, `dead`" + ` | totals since the group was created |

@@ -22,16 +22,27 @@ const (
 const maxExpiredRecords = 8192
 
 // recordFailure records the error of a job that a consumer releases.
-func recordFailure(c *Call, g *groups.Group, id streams.ID, r release) {
-	if c.Level >= feature.JobRecords && (r.mode != nackSilent || r.text != "") {
-		g.RecordError(id, cmp.Or(strings.Clone(clip.Text(r.text, maxDeadError)), errorWithoutText))
+func recordFailure(c *Call, g *groups.Group, p groups.Pending, r release) {
+	if c.Level < feature.JobRecords || (r.mode == nackSilent && r.text == "") {
+		return
+	}
+	text := cmp.Or(strings.Clone(clip.Text(r.text, maxDeadError)), errorWithoutText)
+	g.RecordError(p.ID, text)
+	if c.Level >= feature.Attempts && r.mode != nackSilent {
+		groups.RecordAttempt(g, p, c.Now, text)
 	}
 }
 
 // recordUnanswered records the error of a job in flight whose attempt ends without a report from its consumer.
 func recordUnanswered(c *Call, g *groups.Group, p groups.Pending) {
-	if p.Owner != groups.NoOwner && c.Level >= feature.JobRecords && g.Policy().Queue() && !g.RecordTimeout(p, c.Now) {
+	if p.Owner == groups.NoOwner || c.Level < feature.JobRecords || !g.Policy().Queue() {
+		return
+	}
+	if !g.RecordTimeout(p, c.Now) {
 		g.RecordError(p.ID, errorAbandoned)
+	}
+	if c.Level >= feature.Attempts {
+		groups.RecordUnansweredAttempt(g, p, c.Now)
 	}
 }
 

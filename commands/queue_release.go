@@ -55,7 +55,7 @@ type release struct {
 func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	policy := q.Policy()
 	r.reported = true
-	recordFailure(c, q.Group, p.ID, r)
+	recordFailure(c, q.Group, p, r)
 	switch {
 	case q.Aborted(p.ID):
 		holdDelivery(c, q, p, p.Count, 0) // this removes it
@@ -74,6 +74,9 @@ func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 		r.delay = policy.Backoff(p.ID, r.count)
 	}
 	holdDelivery(c, q, p, r.count, r.delay)
+	if r.mode == nackSilent && r.text != "" && r.delay > 0 {
+		groups.NoteReturn(q.Group, p.ID, c.Now)
+	}
 	return entryWaits
 }
 
@@ -151,7 +154,7 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 		err = matchDeadLetters(q.s, deadStream, q.Policy())
 	}
 	if err == nil && c.Level >= feature.NoDeadLetterLoop {
-		fields, err = q.deadLetterFields(fields)
+		fields, err = q.deadLetterFields(fields, c.Level)
 	}
 	var id streams.ID
 	if err == nil {
@@ -171,6 +174,7 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 		return entryWaits
 	}
 	q.skipped += int(bytesOf(fields) >> 10)
+	fields = append(fields, attemptsReport(groups.FailedAttempts(q.Group, p.ID))...)
 	addEntry(c, name, k, deadStream, id, append(fields, q.reportOf(c, p, q.Name(p.Owner), r)...), &trimOptions{}, newJob{})
 	if r.expired {
 		q.Tally().Expired++
@@ -218,41 +222,15 @@ func (q *queueGroup) reportOf(c *Call, p groups.Pending, consumer string, r rele
 	}
 }
 
-// reportLen is the number of field names and values in a failure report.
-const reportLen = 16
-
-// deadLetter is a parsed entry of a dead-letter stream, with the fields of the original entry.
-type deadLetter struct {
-	at            streams.ID
-	stream, group []byte // where the entry failed
-	id            streams.ID
-	fields        [][]byte
-}
-
-// parseDeadLetter parses the last failure report in an entry. ok is false if the entry has none.
-func parseDeadLetter(fields [][]byte) (l deadLetter, ok bool) {
-	own := len(fields) - reportLen
-	if own < 0 {
-		return l, false
-	}
-	end := fields[own:]
-	if string(end[0]) != "dead-stream" || string(end[2]) != "dead-group" || string(end[4]) != "dead-id" {
-		return l, false
-	}
-	l.stream, l.group, l.fields = end[1], end[3], fields[:own]
-	l.id, ok = streams.ParseID(end[5], 0)
-	return l, ok
-}
-
 var errFailedThere = errors.New("dead-letter loop: the entries have already failed in the dead-letter stream")
 
 // deadLetterFields returns the fields that an entry keeps when it moves to the group's dead-letter stream. An entry that was
 // dead-lettered before keeps its earlier failure reports, except one from this same stream, so that XQ.REDRIVE can move it back one
 // stream at a time. It is an error to send the entry to a stream in which it has failed before, because two groups would bounce it
 // back and forth.
-func (q *queueGroup) deadLetterFields(fields [][]byte) (own [][]byte, err error) {
+func (q *queueGroup) deadLetterFields(fields [][]byte, level uint32) (own [][]byte, err error) {
 	own = fields
-	for l, ok := parseDeadLetter(fields); ok; l, ok = parseDeadLetter(l.fields) {
+	for l, ok := parseDeadLetter(fields, level); ok; l, ok = parseDeadLetter(l.fields, level) {
 		switch string(l.stream) {
 		case string(topic.NameOf(q.key)):
 			own, err = l.fields, nil

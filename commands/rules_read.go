@@ -43,7 +43,8 @@ type stepHost struct {
 func (h *stepHost) step(budget int) *groups.Step {
 	return &groups.Step{
 		Stream: h.q.s.Stream, Host: h, Now: h.c.Now, Began: h.c.LeaderSince, Budget: max(budget, minStepBudget),
-		Parks: h.c.Level >= feature.ParkedJobs, Records: h.c.Level >= feature.JobRecords, MaxValues: maxValuesOf(h.c, h.q.s),
+		Parks: h.c.Level >= feature.ParkedJobs, Records: h.c.Level >= feature.JobRecords, Attempts: h.c.Level >= feature.Attempts,
+		MaxValues:    maxValuesOf(h.c, h.q.s),
 		DropsAborted: h.c.Level >= feature.LostJobs, DropsDeleted: h.c.Level >= feature.DeletedLag,
 		MaxBacklog: maxBacklogOf(h.c), StrictPriorities: h.c.Level < feature.ClampedPriorities,
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
@@ -176,7 +177,7 @@ func SelectionOf(cmd *Command, args [][]byte) Selection {
 
 // IsDeadLetterOf reports whether an entry is a dead letter of the given stream and group.
 func IsDeadLetterOf(fields [][]byte, stream, group []byte) bool {
-	l, ok := parseDeadLetter(fields)
+	l, ok := parseDeadLetter(fields, feature.First) // the level affects only the job's fields
 	return ok && string(l.stream) == string(stream) && string(l.group) == string(group)
 }
 

@@ -118,7 +118,7 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	if c.Level >= feature.JobRecords {
 		fields += 3
 	}
-	c.Out = wire.AppendMap(c.Out, c.Proto, fields)
+	c.Out = wire.AppendMap(c.Out, c.Proto, fields+Yes(c.Level >= feature.Runnable))
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
 	appendIntField(c, "consumers", int64(g.Consumers()))
@@ -148,6 +148,9 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 		appendIntField(c, "history-jobs", int64(h.Jobs))
 		appendIntField(c, "history-bytes", h.Bytes)
 		appendIntField(c, "history-since", h.Oldest)
+	}
+	if c.Level >= feature.Runnable {
+		appendIntField(c, "runnable", groups.Runnable(g, s.Stream, c.Now, int64(lag.Entries)))
 	}
 }
 

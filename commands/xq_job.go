@@ -19,14 +19,14 @@ var xqJob = Parsed(Command{
 	Name: "xq.job", Syntax: "XQ.JOB key group <id [ORNEW | BLOCK milliseconds [SINCE revision]] | NAME name [ORNEW]>",
 	Summary: "Returns the state of a job in a work queue, with its error, progress or result.",
 	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
-		"and `revision`. What does not apply is null. A job whose worker could not store the result also has `result-dropped`. `NAME` selects a schedule, or the latest job that it has added. " +
+		"and `revision`. What does not apply is null. A job whose worker could not store the result also has `result-dropped`, and one that has failed has `earlier-attempts`. `NAME` selects a schedule, or the latest job that it has added. " +
 		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it, with a null `revision`. " +
 		"A job that another group has received is then `scheduled`, and has an `id`. " +
 		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
 		"(0 for none), and in MULTI and scripts, it returns the current state. See the [job status reference](jobs.md).",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
 	Level:   feature.JobRecords,
-	History: [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}},
+	History: [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}, {"0.9.0", "Added the `earlier-attempts` field."}},
 	Forms:   []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew}},
 	FormerCheck: func(c *Call, args [][]byte) (err error) {
 		if c.BelowLevel(feature.JobNames) {
@@ -222,7 +222,7 @@ func appendJob(b []byte, c *Call, g *groups.Group, j *groups.Job, revision strin
 	if dropped {
 		more++
 	}
-	b = appendJobFields(wire.AppendMap(b, c.Proto, jobFields+1+more), c.Proto, g, j)
+	b = appendJobFields(wire.AppendMap(b, c.Proto, jobFields+1+more+Yes(j.Failed != nil)), c.Proto, g, j)
 	b = wire.AppendBulkString(b, "revision")
 	if revision == "" {
 		b = wire.AppendNull(b, c.Proto)
@@ -240,7 +240,7 @@ func jobRevision(g *groups.Group, j *groups.Job) string {
 	return fmt.Sprintf("%016x", xxh3.Hash(appendJobFields(make([]byte, 0, 512), wire.RESP2, g, j)))
 }
 
-// jobFields is the number of fields that appendJobFields appends.
+// jobFields is the number of fields that appendJobFields appends for a job without failed attempts.
 const jobFields = 11
 
 func appendJobFields(b []byte, proto wire.Proto, g *groups.Group, j *groups.Job) []byte {
@@ -277,5 +277,12 @@ func appendJobFields(b []byte, proto wire.Proto, g *groups.Group, j *groups.Job)
 	text("result", j.Result, j.Result != nil)
 	id("dead-id", j.DeadID)
 	id("redriven-as", j.RedrivenAs)
+	if j.Failed != nil {
+		b = wire.AppendArray(wire.AppendBulkString(b, "earlier-attempts"), len(j.Failed))
+		for _, a := range j.Failed {
+			b = wire.AppendInt(wire.AppendArray(b, 3), a.Ended)
+			b = wire.AppendBulkString(wire.AppendBulkString(b, a.Consumer), a.Error)
+		}
+	}
 	return b
 }

@@ -127,7 +127,7 @@ func runXQNack(c *Call, o xqNackOptions) error {
 		if !o.hasDeadID || q.Aborted(p.ID) {
 			return releaseEntry(c, q, p, r)
 		}
-		recordFailure(c, q.Group, p.ID, r)
+		recordFailure(c, q.Group, p, r)
 		q.Rules().AbandonBatch(p)
 		q.isReleased = true // the entry may have held back others
 		return finishDead(c, q, p, o.deadID)

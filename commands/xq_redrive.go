@@ -95,7 +95,7 @@ func runXQRedrive(c *Call, o redrive) error {
 	var next streams.ID
 	var found []deadLetter
 	if deadStream != nil {
-		found, next = o.find(deadStream, topic.NameOf(c.Args[2]), c.Args[3])
+		found, next = o.find(deadStream, topic.NameOf(c.Args[2]), c.Args[3], c.Level)
 	}
 	moved := int64(0)
 	space := redriveSpace{s: s, held: HoldersOf(s, c.Level).Include(g)}
@@ -127,13 +127,13 @@ func runXQRedrive(c *Call, o redrive) error {
 }
 
 // find returns the dead letters to move, and the ID at which the next call resumes, or 0-0 at the end.
-func (r *redrive) find(deadStream *keyspace.StreamValue, key, group []byte) (found []deadLetter, next streams.ID) {
+func (r *redrive) find(deadStream *keyspace.StreamValue, key, group []byte, level uint32) (found []deadLetter, next streams.ID) {
 	cur, bytes := deadStream.Range(r.start, r.end), int64(0)
 	for scanned := int64(0); cur.Next(); scanned++ {
 		if int64(len(found)) == r.count || scanned == redriveScanFactor*r.count || bytes >= maxRedriveBytes {
 			return found, cur.ID()
 		}
-		if l, ok := parseDeadLetter(cur.AppendFields(nil)); ok && string(l.stream) == string(key) && string(l.group) == string(group) {
+		if l, ok := parseDeadLetter(cur.AppendFields(nil), level); ok && string(l.stream) == string(key) && string(l.group) == string(group) {
 			l.at = cur.ID()
 			found = append(found, l)
 			bytes += bytesOf(l.fields)
@@ -157,7 +157,7 @@ func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space
 	if c.Level >= feature.RedriveReinserts && !s.Has(l.id) && canReinsert(c, s, g, l) {
 		reinsert(c, k, s, l)
 	}
-	if s.Has(l.id) && (!checks || isOriginal(s, l) && space.keep(l.id, c.Now)) {
+	if s.Has(l.id) && (!checks || isOriginal(s, l, c.Level) && space.keep(l.id, c.Now)) {
 		g.Rules().Exempt(l.id)
 		offerAgain(c, s, g, l.id)
 		return true, nil
@@ -184,10 +184,17 @@ func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space
 
 // isOriginal reports whether the entry with a dead letter's ID is the one that failed. The stream
 // may have been created again. A dead letter may lack earlier failure reports of its entry.
-func isOriginal(s *keyspace.StreamValue, l deadLetter) bool {
+func isOriginal(s *keyspace.StreamValue, l deadLetter, level uint32) bool {
 	cur := s.Range(l.id, l.id)
 	cur.Next()
 	fields := cur.AppendFields(nil)
+	for level >= feature.Attempts && len(fields) > len(l.fields) { // reports differ in length
+		earlier, ok := parseDeadLetter(fields, level)
+		if !ok {
+			return false
+		}
+		fields = earlier.fields
+	}
 	extra := len(fields) - len(l.fields)
 	return extra >= 0 && extra%reportLen == 0 && slices.EqualFunc(fields[:len(l.fields)], l.fields, bytes.Equal)
 }

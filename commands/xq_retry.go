@@ -11,7 +11,7 @@ import (
 var xqRetry = Parsed(Command{
 	Name: "xq.retry", Syntax: "XQ.RETRY key group id [id ...]",
 	Summary: "Retries parked jobs, and ends the backoff of jobs that are retrying.",
-	Differences: "Returns a number per ID: 1 if the job is parked or retrying, or 0 (the job is unchanged). A parked job starts again with " +
+	Differences: "Returns a number per ID: 1 if the job is parked or retrying, or was returned with a delay, or 0 (the job is unchanged). A parked job starts again with " +
 		"its first attempt, and a retrying one keeps its attempts. The group's order and limits still apply. With `COMPACTBY`, a parked job " +
 		"that a later entry has replaced returns 0. For dead jobs, use XQ.REDRIVE.",
 	Since: "0.7.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of pending entries.",
@@ -52,6 +52,11 @@ func runXQRetry(c *Call, ids [][]byte) error {
 	return nil
 }
 
+// isReturned reports whether a job was released with a delay, but without using an attempt.
+func isReturned(c *Call, p groups.Pending, state groups.JobState) bool {
+	return c.Level >= feature.RetryReturned && state == groups.JobWaiting && p.Due != 0 && !p.Waits()
+}
+
 func retryJob(c *Call, q *queueGroup, id streams.ID) bool {
 	p, pending := q.Get(id)
 	if !pending {
@@ -65,7 +70,7 @@ func retryJob(c *Call, q *queueGroup, id streams.ID) bool {
 		q.Ack(id)
 		offerAgain(c, q.s, q.Group, id)
 		q.isReleased = true
-	case state != groups.JobRetrying:
+	case state != groups.JobRetrying && !isReturned(c, p, state):
 		return false
 	case p.Due > c.Now && !p.Waits():
 		holdDelivery(c, q, p, p.Count, 0)

@@ -91,10 +91,12 @@ func runXQTouch(c *Call, ids [][]byte) error {
 		if progress {
 			q.RecordProgress(p.ID, string(c.Args[len(c.Args)-1]))
 		}
-		if failed {
-			recordFailure(c, q.Group, p.ID, release{mode: nackFail, text: string(c.Args[len(c.Args)-1])})
-			q.ClearProgress(p.ID)
+		if !failed {
+			groups.Heartbeat(q.Group, p, c.Now)
+			return 1
 		}
+		recordFailure(c, q.Group, p, release{mode: nackFail, text: string(c.Args[len(c.Args)-1])})
+		q.ClearProgress(p.ID)
 		p.Time = c.Now
 		q.Put(p)
 		return 1

@@ -15,12 +15,13 @@ const (
 	formatRules    = 3
 	formatUpgraded = 4
 	formatRecords  = 5
+	formatAttempts = 6
 )
 
 // formatLevels has the feature level of each version.
 var formatLevels = [...]uint32{
 	formatPlain: feature.First, formatQueue: feature.Queues, formatRules: feature.Rules, formatUpgraded: feature.UpgradedRules,
-	formatRecords: feature.JobRecords,
+	formatRecords: feature.JobRecords, formatAttempts: feature.Attempts,
 }
 
 // Kinds of blocks.
@@ -45,6 +46,8 @@ func (g *Group) NeedsLevel2() bool {
 // format returns the lowest version that can represent the group.
 func (g *Group) format() byte {
 	switch {
+	case g.records.attemptsSize() > 0:
+		return formatAttempts
 	case g.Policy().History|g.Policy().HistoryBytes != 0 || g.records.count() > 0:
 		return formatRecords
 	case NeedsLevel5(g):

@@ -99,7 +99,7 @@ func queueSample() *groups.Group {
 func TestGolden(t *testing.T) {
 	for path, g := range map[string]*groups.Group{
 		"testdata/group_v1.golden": sample(), "testdata/group_v2.golden": queueSample(), "testdata/group_v3.golden": sampleStepper().g,
-		"testdata/group_v4.golden": upgradedStepper().g,
+		"testdata/group_v4.golden": upgradedStepper().g, "testdata/group_v6.golden": attemptsSample(),
 	} {
 		t.Run(path, func(t *testing.T) { compareGolden(t, path, g) })
 	}

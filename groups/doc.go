@@ -33,6 +33,7 @@
 //
 // JobLister.Job derives the state of an unfinished job from the PEL and the group's position. Records add what those cannot tell: the
 // last error and the progress of pending jobs and, with Policy.History, finished jobs and the names of their schedules (records.go).
+// They also list a job's last failed attempts (attempts.go), which are dropped first at the limit.
 // Ack leaves no record; Finish, FinishDead and Abort do. Any record can be dropped without changing a delivery.
 // JobLister lists one state without visiting the others, through indexes that snapshots do not store (job_list.go).
 //
@@ -82,7 +83,7 @@
 // are varints; s marks signed (zigzag) ones. Equal states produce equal blocks.
 //
 //	header:    version (byte, 1; 2 for work queues; 3 for delivery rules; 4 for upgraded rules or parked
-//	           entries; 5 for records), last-delivered ms, seq, entries-read s, next order,
+//	           entries; 5 for records; 6 for attempts), last-delivered ms, seq, entries-read s, next order,
 //	           next consumer, number of consumers, number of pending entries
 //	           version 2 continues: deliveries, redeliveries, acked, dead; ackwait, first and
 //	           longest backoff, max deliveries, max in flight, consumeridle, groupidle;
@@ -105,13 +106,15 @@
 //	           column as a delta s from the previous row of the block
 //	records:   kind (byte, 12 for aborted and 13 for finished jobs), then rows as for rules; or
 //	           kind (byte, 14 for pending jobs, 15 for finished jobs, 16 for names), then for
-//	           each job the fields that detail.fields lists
+//	           each job the fields that detail.fields lists. In version 6, kinds 17 and 18 have the
+//	           attempts of pending and finished jobs as that text: for each, the time s, and the
+//	           length-prefixed consumer and error
 //
 // The JobNames of a stream have a block for each name, by ID: ms, seq and the length-prefixed name. The first block continues with the
 // ID at which the check of names continues.
 //
 // The format has no checksum; package storage adds one per section.
 //
-// The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams, feature, filter and trees; keyspace
+// The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams, clip, feature, filter and trees; keyspace
 // and commands may import it.
 package groups

@@ -29,6 +29,8 @@ type Group struct {
 	observer    Observer
 	skip        *skipMarks
 	timeouts    *timeouts // nil before the first one
+	runs        *runs     // nil before the first heartbeat
+	returns     *returns  // nil before the first one
 	load        *loader   // nil once a restored group is complete
 }
 
@@ -49,7 +51,7 @@ func (g *Group) Clone() *Group {
 	c.consumers = g.consumers.clone()
 	c.subs, c.rules = g.subs.clone(&c), g.rules.clone(&c)
 	c.records, c.observer = g.records.clone(), nil
-	c.skip = g.skip.clone()
+	c.skip, c.runs = g.skip.clone(), g.runs.clone()
 	if g.load != nil {
 		c.load = new(*g.load)
 	}
@@ -132,6 +134,7 @@ func (g *Group) put(p Pending, value uint64, how delivery) {
 	g.changed(p.ID, p.ID)
 	g.skip.put(r.timeKey())
 	g.noteDelivery(p)
+	g.runs.end(p.ID)
 	old, replaced := g.pel.put(&r)
 	switch was := ConsumerID(old[idOwner]); {
 	case !replaced:
@@ -175,6 +178,7 @@ func (g *Group) removePending(id streams.ID) (Pending, bool) {
 		return Pending{}, false
 	}
 	g.changed(id, id)
+	g.runs.end(id)
 	g.countPending(ConsumerID(old[idOwner]), -1)
 	if g.rules != nil {
 		g.rules.forgetExpiry(id)

@@ -43,6 +43,8 @@ type Job struct {
 	Deadline int64 // when a running job times out
 	Finished int64
 
+	Failed []Attempt // the latest failed attempts, oldest first
+
 	Error            string
 	Progress, Result *string
 	ResultDropped    bool
@@ -88,6 +90,7 @@ func (l JobLister) accepts(id streams.ID) bool {
 func (g *Group) pendingJob(p Pending, now, began int64) Job {
 	d := g.detailOf(p.ID)
 	j := Job{ID: p.ID, State: g.stateOf(p, now, began), Attempts: g.attempts(p), Error: d.err, Progress: d.optionalText()}
+	j.Failed = FailedAttempts(g, p.ID)
 	if j.State == JobRunning {
 		j.Consumer, j.Deadline = p.Owner, g.deadlineOf(p, began)
 	} else if p.Owner != NoOwner {
@@ -170,6 +173,7 @@ func (g *Group) finishedJob(id streams.ID, now int64) Job {
 	j := Job{
 		ID: id, State: JobState(job[finishedState]), Attempts: unordered(job[finishedAttempts]), Finished: r.time(job[finishedTime]),
 		Error: d.err, Result: d.optionalText(), ResultDropped: !d.hasText && d.text == droppedResult, DeadID: d.deadID, RedrivenAs: d.redrivenAs,
+		Failed: r.attemptsOfFinished.attempts(id),
 	}
 	if owner := ConsumerID(job[finishedOwner]); g.consumers.get(owner) != nil {
 		j.Consumer = owner

@@ -103,6 +103,7 @@ func (g *Group) recordFinished(p Pending, state JobState, now int64, d detail) {
 	r := g.editRecords()
 	r.addFinished(&row{p.ID.Ms, p.ID.Seq, r.column(now), uint64(state), ordered(g.attempts(p)), uint64(p.Owner)})
 	r.added += finishedBytes + r.ofFinished.set(d)
+	r.finishAttempts(p.ID)
 }
 
 // Abort records an unfinished job as cancelled. The caller deletes the entry from the stream. An entry that is in flight stays pending,
@@ -117,7 +118,7 @@ func (g *Group) Abort(id streams.ID, now int64) {
 		return
 	}
 	r := g.editRecords()
-	r.ofPending.delete(id)
+	DropDetail(g, id)
 	r.aborted.insert(&row{id.Ms, id.Seq})
 	g.refundBatch(p)
 }
@@ -190,6 +191,7 @@ func (r *records) removed(id streams.ID) {
 		return
 	}
 	r.ofPending.delete(id)
+	r.attemptsOfPending.delete(id)
 	if r.aborted.rows > 0 {
 		r.aborted.delete(new(idKey(id)))
 	}

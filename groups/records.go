@@ -38,7 +38,10 @@ type records struct {
 
 	ofPending, ofFinished details
 	names                 JobNames
-	added                 int64 // bytes added since the last LimitRecords
+	// The texts of these details are lists of attempts (attempts.go).
+	attemptsOfPending, attemptsOfFinished details
+
+	added int64 // bytes added since the last LimitRecords
 }
 
 // detail is the part of a record that most jobs lack. It is immutable.
@@ -149,6 +152,7 @@ func (r *records) clone() *records {
 		c.byTime[i] = r.byTime[i].clone()
 	}
 	c.ofPending, c.ofFinished, c.names = r.ofPending.clone(), r.ofFinished.clone(), r.names.Clone()
+	c.attemptsOfPending, c.attemptsOfFinished = r.attemptsOfPending.clone(), r.attemptsOfFinished.clone()
 	return &c
 }
 
@@ -156,7 +160,14 @@ func (r *records) clone() *records {
 func (r *records) size() int64 { return finishedBytes*int64(r.finished.rows) + r.detailsSize() }
 
 func (r *records) detailsSize() int64 {
-	return r.ofPending.bytes + r.ofFinished.bytes + r.names.byID.bytes
+	return r.ofPending.bytes + r.ofFinished.bytes + r.names.byID.bytes + r.attemptsSize()
+}
+
+func (r *records) attemptsSize() int64 {
+	if r == nil {
+		return 0
+	}
+	return r.attemptsOfPending.bytes + r.attemptsOfFinished.bytes
 }
 
 func (r *records) memory() int64 {
@@ -210,6 +221,7 @@ func (r *records) dropFinished(id streams.ID) {
 	if old, ok := r.finished.delete(new(idKey(id))); ok {
 		r.byTimeOf(old[finishedState]).delete(&key{old[finishedTime], id.Ms, id.Seq})
 		r.ofFinished.delete(id)
+		r.attemptsOfFinished.delete(id)
 	}
 }
 
@@ -221,7 +233,7 @@ func (g *Group) reconfigureRecords() {
 	case p.History == 0:
 		r.finished.clear()
 		r.clearByTime()
-		r.ofFinished, r.names = details{}, JobNames{}
+		r.ofFinished, r.attemptsOfFinished, r.names = details{}, details{}, JobNames{}
 	}
 }
 
@@ -237,6 +249,13 @@ func (g *Group) dropOldestRecord() {
 		id, _ = r.ofPending.seek(streams.MinID)
 		r.ofPending.delete(id)
 		g.changed(id, id)
+	}
+}
+
+// freeRecords drops one record that exceeds the limit. Lists of attempts go first.
+func (g *Group) freeRecords() {
+	if !g.dropAttempts() {
+		g.dropOldestRecord()
 	}
 }
 
@@ -260,7 +279,7 @@ func (g *Group) LimitRecords(shards int) {
 		return
 	}
 	for before := r.size() - r.added; r.size() > before && g.recordsExceedLimit(shards); {
-		g.dropOldestRecord()
+		g.freeRecords()
 	}
 	r.added = 0
 }
@@ -275,10 +294,11 @@ func MaxErrorsKept(g *Group, shards int) int {
 	return int(limit/detailBytes) + 1
 }
 
-// DropDetail removes the error and the progress of a pending job.
+// DropDetail removes the error, the attempts and the progress of a pending job.
 func DropDetail(g *Group, id streams.ID) {
 	if g.records != nil {
 		g.records.ofPending.delete(id)
+		g.records.attemptsOfPending.delete(id)
 	}
 }
 
@@ -305,7 +325,11 @@ func (g *Group) ExpireRecords(now int64, shards, limit int) (dropped int) {
 		if at := g.NextRecordExpiry(shards); at == 0 || at > now {
 			break
 		}
-		g.dropOldestRecord()
+		if g.recordsExceedLimit(shards) {
+			g.freeRecords()
+		} else {
+			g.dropOldestRecord()
+		}
 	}
 	return dropped
 }

@@ -15,6 +15,8 @@ const (
 	pendingDetailsBlock
 	finishedDetailsBlock
 	namesBlock
+	pendingAttemptsBlock // from formatAttempts on
+	finishedAttemptsBlock
 )
 
 // count returns the number of items in the blocks of the records.
@@ -22,7 +24,16 @@ func (r *records) count() uint64 {
 	if r == nil {
 		return 0
 	}
-	return uint64(r.aborted.rows + r.finished.rows + r.ofPending.len() + r.ofFinished.len() + r.names.byID.len())
+	n := r.aborted.rows + r.finished.rows
+	for _, ds := range r.allDetails() {
+		n += ds.len()
+	}
+	return uint64(n)
+}
+
+// allDetails returns the sets in the order of their blocks.
+func (r *records) allDetails() [5]*details {
+	return [...]*details{&r.ofPending, &r.ofFinished, &r.names.byID, &r.attemptsOfPending, &r.attemptsOfFinished}
 }
 
 func (r *records) appendHeader(b []byte) []byte {
@@ -66,7 +77,7 @@ func (r *records) eachBlock(fn func(block []byte) error) error {
 	if err := eachBlock(finishedBlock, &r.finished, appendFinished, fn); err != nil {
 		return err
 	}
-	for i, ds := range []*details{&r.ofPending, &r.ofFinished, &r.names.byID} {
+	for i, ds := range r.allDetails() {
 		if err := ds.eachBlock(byte(pendingDetailsBlock+i), fn); err != nil {
 			return err
 		}
@@ -120,15 +131,20 @@ func (g *Group) validRecord(kind byte, job *row, d *detail) bool {
 	id, history := job.id(idMs), g.Policy().History > 0
 	p, pending := g.Get(id)
 	unfinished := pending && !g.Aborted(id)
+	if kind >= pendingAttemptsBlock {
+		if _, ok := attemptsIn(d.text); !ok || *d != (detail{id: id, text: d.text}) {
+			return false
+		}
+	}
 	switch kind {
 	case abortedBlock:
 		return p.Owner != NoOwner
 	case finishedBlock:
 		state := job[finishedState]
 		return history && !unfinished && state >= uint64(JobDone) && state <= uint64(JobCancelled) && job[finishedOwner] <= math.MaxUint32
-	case pendingDetailsBlock:
+	case pendingDetailsBlock, pendingAttemptsBlock:
 		return unfinished && *d != detail{id: id}
-	case finishedDetailsBlock:
+	case finishedDetailsBlock, finishedAttemptsBlock:
 		_, finished := g.records.finished.get(new(idKey(id)))
 		return finished && *d != detail{id: id}
 	}
@@ -142,12 +158,10 @@ func (r *records) add(kind byte, job *row, d detail) {
 		r.aborted.insert(job)
 	case finishedBlock:
 		r.addFinished(job)
-	case pendingDetailsBlock:
-		r.ofPending.set(d)
-	case finishedDetailsBlock:
-		r.ofFinished.set(d)
 	case namesBlock:
 		r.names.Set(d.text, d.id)
+	default:
+		r.allDetails()[kind-pendingDetailsBlock].set(d)
 	}
 }
 

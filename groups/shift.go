@@ -9,7 +9,7 @@ func (g *Group) Shift(ms int64) {
 	g.pel = g.pel.shifted(by)
 	g.ForgetGone()
 	g.since, g.seen = by.of(g.since), by.of(g.seen)
-	g.timeouts = nil
+	g.timeouts, g.runs, g.returns = nil, nil, nil
 	g.changed(streams.MinID, streams.MaxID)
 	for _, id := range g.consumerIDs() {
 		c := g.consumers.getMutable(id)
@@ -21,8 +21,9 @@ func (g *Group) Shift(ms int64) {
 		r.staleReadsUntil = by.of(r.staleReadsUntil)
 		r.window = r.window.shifted(by)
 	}
-	if g.records != nil {
-		g.records.offset += ms
+	if r := g.records; r != nil {
+		r.offset += ms
+		r.attemptsOfPending, r.attemptsOfFinished = r.attemptsOfPending.shiftedAttempts(by), r.attemptsOfFinished.shiftedAttempts(by)
 	}
 	if s := g.subs; s != nil {
 		s.window = s.window.shifted(by)

@@ -38,6 +38,7 @@ type Step struct {
 	Budget      int   // decreases with the work done
 	KeepExpired bool  // Maintain leaves expired and parked entries alone
 	Parks       bool  // a read parks the entries that ShouldPark reports
+	Attempts    bool  // a timeout is added to the attempts of its job
 	Records     bool  // a timeout becomes the error of its job
 	// DropsAborted is for canceled jobs that are still in the stream, because they were unreadable.
 	DropsAborted bool

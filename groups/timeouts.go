@@ -30,7 +30,13 @@ func (g *Group) outlasts(p Pending, now int64) bool {
 func (st *Step) noteTimeout(p Pending) {
 	st.g.NoteTimeout(p, st.Now)
 	if st.Records {
-		st.g.RecordTimeout(p, st.Now)
+		st.recordTimeout(p)
+	}
+}
+
+func (st *Step) recordTimeout(p Pending) {
+	if st.g.RecordTimeout(p, st.Now) && st.Attempts {
+		RecordUnansweredAttempt(st.g, p, st.Now)
 	}
 }
 
@@ -38,7 +44,7 @@ func (st *Step) noteTimeout(p Pending) {
 func (st *Step) recordTimeouts(consumer ConsumerID) {
 	if st.Records {
 		st.g.AscendOwner(consumer, streams.MinID, func(p Pending) bool {
-			st.g.RecordTimeout(p, st.Now)
+			st.recordTimeout(p)
 			return true
 		})
 	}

@@ -132,5 +132,8 @@ const (
 	ClampedPriorities = 9 // PRIORITYBY reads decimals, and clamps a number that is out of range.
 	UnrecordedCounts  = 9 // Without HISTORY, XQ.JOBS reports null for the counts of finished jobs.
 	RequeuedJobs      = 9 // XQ.JOB and XQ.ABORT find a requeued job that the FILTER rejects.
+	Attempts          = 9 // A job's record and its dead letter have its last failed attempts.
+	RetryReturned     = 9 // XQ.RETRY ends the delay of a job that was returned without an attempt.
+	Runnable          = 9 // XQ.INFO reports the jobs that could run.
 	SizedSteps        = 9 // A step of maintenance has any length, each of its streams gets a part, and compaction keeps up with XADD.
 )
