@@ -160,10 +160,20 @@ type Queue struct {
 	LagBlocked int64 `json:"lag_blocked"` // the part of the lag that ORDERBY, KEYLIMIT or KEYRATE holds back
 	Parked     int   `json:"parked"`      // pending entries that have failed permanently without a dead-letter stream
 
+	Runnable int64   `json:"runnable"` // entries that have a consumer, or would get one if there were enough
+	LongRun  LongRun `json:"long_run,omitzero"`
+
 	TimesOut bool    `json:"times_out,omitempty"` // entries keep outlasting ACKWAIT
 	Blocker  Blocker `json:"blocker,omitzero"`    // the oldest one
 
 	HoldsRetention bool `json:"holds_retention,omitempty"` // see GroupWarning.HeldLimit
+}
+
+// LongRun is the job that has been running longest, if that is over an hour. The zero value means that there is none.
+type LongRun struct {
+	ID       string       `json:"id"`
+	Consumer display.Text `json:"consumer"`
+	Seconds  float64      `json:"seconds"`
 }
 
 // AckWait returns the ACKWAIT setting, or 0 for a plain group.

@@ -128,6 +128,10 @@ func (g *Group) add(o *Group) {
 	g.Queue.Waiting += o.Queue.Waiting
 	g.Queue.LagBlocked += o.Queue.LagBlocked
 	g.Queue.Parked += o.Queue.Parked
+	g.Queue.Runnable += o.Queue.Runnable
+	if o.Queue.LongRun.Seconds > g.Queue.LongRun.Seconds {
+		g.Queue.LongRun = o.Queue.LongRun
+	}
 	g.Queue.Blocked = g.Queue.Blocked || o.Queue.Blocked
 	g.Queue.TimesOut = g.Queue.TimesOut || o.Queue.TimesOut
 	g.Queue.HoldsRetention = g.Queue.HoldsRetention || o.Queue.HoldsRetention

@@ -13,6 +13,9 @@ type GroupWarning struct {
 	Group    display.Text `json:"group"`
 	Parked   int          `json:"parked,omitempty"` // its parked entries
 
+	// Circling is a job that workers have kept returning for minutes without an attempt, and CirclingError is its last error.
+	Circling      string       `json:"circling,omitempty"`
+	CirclingError display.Text `json:"circling_error,omitempty"`
 	// ZeroLimits names the options, separated by spaces, that make the stream delete every entry.
 	// Such a warning needs no group.
 	ZeroLimits string `json:"zero_limits,omitempty"`
@@ -47,6 +50,9 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.Group, b.Group))
 	}, func(to, from *GroupWarning) {
 		to.Parked += from.Parked
+		if to.Circling == "" {
+			to.Circling, to.CirclingError = from.Circling, from.CirclingError
+		}
 		to.HoldsCompaction = to.HoldsCompaction || from.HoldsCompaction
 		to.DisablesUnique = to.DisablesUnique || from.DisablesUnique
 		to.ReordersKey = cmp.Or(to.ReordersKey, from.ReordersKey)

@@ -27,6 +27,7 @@ type Group struct {
 	LagBlocked, Parked, Skipped, Expired, Epoch int64
 	InFlight, Held, Deliveries, Acked, Dead     int64
 	Paused                                      bool
+	Runnable                                    *int64 // nil below feature level 9
 
 	HistoryJobs, HistoryBytes int64
 	HistorySince              int64 // Unix ms, or 0 without finished jobs
@@ -64,6 +65,7 @@ func groupOf(f redisconn.Fields) Group {
 		Backlog: stats.BacklogOf(f.Int), LagBlocked: f.Int("lag-blocked"), Parked: f.Int("parked"),
 		InFlight: f.Int("in-flight"), Held: f.Int("held"), Deliveries: f.Int("deliveries"), Acked: f.Int("acked"), Dead: f.Int("dead"),
 		Skipped: f.Int("skipped"), Expired: f.Int("expired"), Epoch: f.Int("epoch"),
+		Runnable:    optional[int64](f["runnable"]),
 		HistoryJobs: f.Int("history-jobs"), HistoryBytes: f.Int("history-bytes"), HistorySince: f.Int("history-since"),
 	}
 }

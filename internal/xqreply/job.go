@@ -31,6 +31,7 @@ type Job struct {
 	Due, Finished    int64 // Unix ms
 	Progress, Result *string
 	ResultDropped    bool
+	Failed           []Attempt // the latest failed attempts, oldest first
 
 	DeadID, RedrivenAs string
 	Revision           string // empty if ORNEW has answered for a group that is not a work queue yet
@@ -41,6 +42,9 @@ type Job struct {
 func (j Job) Active() bool {
 	return j.State == JobWaiting || j.State == JobRunning || j.State == JobRetrying
 }
+
+// Returned reports whether a worker has released the job with a delay, but without using an attempt.
+func (j Job) Returned() bool { return j.State == JobWaiting && j.Due != 0 }
 
 // CanBlock reports whether XQ.JOB can wait for a change of an ongoing job. Otherwise the caller must poll.
 func (j Job) CanBlock() bool { return j.State != JobScheduled && j.Revision != "" }
@@ -85,8 +89,8 @@ func jobIn(value any) Job {
 		ID: f.Text("id"), State: f.Text("state"), Attempts: optional[int64](f["attempts"]),
 		Consumer: f.Text("consumer"), Error: f.Text("error"), Due: f.Int("due"), Finished: f.Int("finished"),
 		Progress: optional[string](f["progress"]), Result: optional[string](f["result"]),
-		ResultDropped: f.Int("result-dropped") == 1,
-		DeadID:        f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"), Name: f.Text("name"),
+		ResultDropped: f.Int("result-dropped") == 1, Failed: attemptsIn(f.Slice("earlier-attempts")),
+		DeadID: f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"), Name: f.Text("name"),
 	}
 }
 

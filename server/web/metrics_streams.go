@@ -108,6 +108,7 @@ var ofGroups = []metric[stats.Group]{
 	{"redis_stream_group_entries_read", "Total entries read by the group; absent if unknown.", gauge, func(g *stats.Group) float64 { return known(g.EntriesRead) }},
 	{"redis_stream_group_lag", "Entries not yet delivered to the group.", gauge, func(g *stats.Group) float64 { return float64(g.Lag) }},
 	{"millrace_group_backlog", "Entries that need a consumer now or have one; during a pause, only those in flight.", gauge, func(g *stats.Group) float64 { return float64(g.Backlog()) }},
+	{"millrace_group_runnable", "Entries that have a consumer, or would get one if there were enough.", gauge, func(g *stats.Group) float64 { return float64(g.Queue.Runnable) }},
 	{"millrace_group_lag_blocked", "Undelivered entries that ORDERBY, KEYLIMIT or KEYRATE holds back.", gauge, func(g *stats.Group) float64 { return float64(g.Queue.LagBlocked) }},
 	{"millrace_group_parked", "Pending entries that have failed permanently in a queue without DEADLETTER.", gauge, func(g *stats.Group) float64 { return float64(g.Queue.Parked) }},
 	{"millrace_group_holds_retention", "1 while the group's unfinished jobs hold the stream beyond a retention limit without ACKED.", gauge, func(g *stats.Group) float64 { return oneIf(g.Queue.HoldsRetention) }},

@@ -1279,9 +1279,12 @@ type GroupInfo struct {
 	Lag *int64 `protobuf:"varint,5,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
 	// Absent if the user may not run XQ.INFO.
 	Rules *DeliveryRules `protobuf:"bytes,6,opt,name=rules,proto3" json:"rules,omitempty"`
-	// The number of entries that need a consumer now or have one; during a pause, only those in flight. Use it for autoscaling.
+	// The number of entries that need a consumer now or have one; during a pause, only those in flight.
 	// Absent if the user may not run XQ.INFO.
-	Backlog       *int64 `protobuf:"varint,7,opt,name=backlog,proto3,oneof" json:"backlog,omitempty"`
+	Backlog *int64 `protobuf:"varint,7,opt,name=backlog,proto3,oneof" json:"backlog,omitempty"`
+	// The part of the backlog that has a consumer, or would get one if there were enough; at least 1 while entries wait only for a rate.
+	// Use it for autoscaling. Absent if the user may not run XQ.INFO, and below feature level 9.
+	Runnable      *int64 `protobuf:"varint,8,opt,name=runnable,proto3,oneof" json:"runnable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1361,6 +1364,13 @@ func (x *GroupInfo) GetRules() *DeliveryRules {
 func (x *GroupInfo) GetBacklog() int64 {
 	if x != nil && x.Backlog != nil {
 		return *x.Backlog
+	}
+	return 0
+}
+
+func (x *GroupInfo) GetRunnable() int64 {
+	if x != nil && x.Runnable != nil {
+		return *x.Runnable
 	}
 	return 0
 }
@@ -2490,7 +2500,7 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x13SetPositionResponse\"@\n" +
 	"\x10GroupInfoRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
-	"\x05group\x18\x02 \x01(\tR\x05group\"\x81\x02\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\xaf\x02\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tconsumers\x18\x02 \x01(\x03R\tconsumers\x12\x18\n" +
@@ -2498,10 +2508,12 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x11last_delivered_id\x18\x04 \x01(\tR\x0flastDeliveredId\x12\x15\n" +
 	"\x03lag\x18\x05 \x01(\x03H\x00R\x03lag\x88\x01\x01\x120\n" +
 	"\x05rules\x18\x06 \x01(\v2\x1a.millrace.v1.DeliveryRulesR\x05rules\x12\x1d\n" +
-	"\abacklog\x18\a \x01(\x03H\x01R\abacklog\x88\x01\x01B\x06\n" +
+	"\abacklog\x18\a \x01(\x03H\x01R\abacklog\x88\x01\x01\x12\x1f\n" +
+	"\brunnable\x18\b \x01(\x03H\x02R\brunnable\x88\x01\x01B\x06\n" +
 	"\x04_lagB\n" +
 	"\n" +
-	"\b_backlog\"\xfb\x01\n" +
+	"\b_backlogB\v\n" +
+	"\t_runnable\"\xfb\x01\n" +
 	"\rDeliveryRules\x12\x1a\n" +
 	"\bsettings\x18\x01 \x03(\tR\bsettings\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x03R\askipped\x12\x18\n" +

@@ -103,6 +103,10 @@ var checks = []check{
 	{"operation-stalled", warning, (*Report).checkPartitions},
 	{Late, bad, (*Report).checkLateGroups},
 	{"jobs-time-out", warning, (*Report).checkTimeouts},
+	{"jobs-returned", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.Circling != "", "has jobs that workers keep returning without an attempt, such as "+w.Circling+": "+w.CirclingError.String(),
+			"If no worker knows their type, deploy one and retry them, or cancel them with millrace job cancel --filter type=NAME.")
+	})},
 	{"entry-fails", warning, (*Report).checkFailingEntries},
 	{CrossSlot, warning, (*Report).checkCrossSlot},
 	{Importing, warning, (*Report).checkImport},
@@ -163,6 +167,7 @@ var checks = []check{
 			"If a key's later change or tombstone does not match, the group keeps the old value. Filter on "+field+
 				", or give all entries of a key the same value in the filtered field.")
 	})},
+	{"job-runs-long", tolerated, (*Report).checkLongRuns},
 	{"future-ids", tolerated, (*Report).checkFutureIDs},
 	{"link-slow", fault | tolerated, linksThatAre(fitness.Slow, unresponsive)},
 }

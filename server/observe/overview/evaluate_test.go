@@ -101,7 +101,7 @@ func since(r *overview.Report, minutes ...int) {
 func TestFindings(t *testing.T) {
 	type shop = *overview.Report
 	none := func(shop) {}
-	tested := map[overview.Kind]bool{"future-ids": true, "link-slow": true} // see TestFutureIDsAreNamedButHealthy, TestSlowLinksAndProbationAreHealthy
+	tested := map[overview.Kind]bool{"future-ids": true, "link-slow": true, "job-runs-long": true} // these are healthy, and have tests of their own
 	tested["compaction-filtered"] = true                                    // see TestFilterOnACompactedStreamIsNamedButHealthy
 	tested["snapshots-replaced"] = true                                     // see TestReplacedSnapshotsAreReportedForAnHour
 	for _, row := range []struct {
@@ -203,6 +203,9 @@ func TestFindings(t *testing.T) {
 		{overview.Late, "ann has been idle since 11:41. Its pending entries will be redelivered", func(r shop) { late(r).Settings = []display.Text{"ACKWAIT", "30000"}; idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
 		{"entry-fails", "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
 		{"jobs-time-out", "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
+		{"jobs-returned", "s / g has jobs that workers keep returning without an attempt, such as 1-0: no handler. If no worker", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Circling: "1-0", CirclingError: "no handler"}}
+		}, none},
 		{"retention-zero", "s deletes every entry, because it has MAXBYTES 0 and MAXAGE 0 without ACKED", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", ZeroLimits: "MAXBYTES MAXAGE"}}
 		}, none},
@@ -447,5 +450,18 @@ func TestHealthReportsMigrationsAndStandbyLag(t *testing.T) {
 		if w := overview.WritesOf(&c.facts); !strings.Contains(w.String(), c.want) || w.Serves() != c.serves {
 			t.Errorf("%s (serves: %t), want %q", w, w.Serves(), c.want)
 		}
+	}
+}
+
+func TestLongJobIsNamedAndNeedsNoMoreConsumers(t *testing.T) {
+	r := newShop(func(r *overview.Report) { r.Streams[0].Groups[0].LongRun = stats.LongRun{ID: "1-0", Consumer: "ann", Seconds: 7200} })
+	const says = "has been running job 1-0 at ann for 2 hours. If it hangs"
+	if text := findingsText(r); !strings.Contains(text, says) || !strings.Contains(r.Sentence, "Healthy") {
+		t.Errorf("%q is not in %q, under %q", says, text, r.Sentence)
+	}
+	g := r.Streams[0].Groups[0]
+	g.Settings, g.Behind, g.InAll, g.Consumers = []display.Text{"ACKWAIT", "1000"}, 7200, 1, []overview.Consumer{{Name: "ann", Pending: 1}}
+	if cause := g.Cause(noon); !strings.Contains(cause, says) || strings.Contains(cause, "more consumers") {
+		t.Errorf("the cause of its lag is %q", cause)
 	}
 }

@@ -49,6 +49,29 @@ func (r *Report) checkTimeouts() {
 	}
 }
 
+func (r *Report) checkLongRuns() {
+	for _, g := range r.groupsWhere(func(g *Group) bool { return g.LongRun.ID != "" }) {
+		r.add(g.subjectOf(Finding{Entry: g.LongRun.ID, Says: "has been running " + g.describeLongRun(), More: longRunAdvice}))
+	}
+}
+
+const longRunAdvice = "If it hangs, cancel it or restart its worker, and give its handler a timeout."
+
+func (g *Group) describeLongRun() string {
+	return "job " + g.LongRun.ID + " at " + g.LongRun.Consumer.Short() + " for " + display.Age(seconds(g.LongRun.Seconds))
+}
+
+// Reruns describes the finished jobs that would run again if a group were deleted, and its consumers
+// created it again. It returns "" if there are none, or no consumer is active.
+func (s *Stream) Reruns(g *Group) string {
+	active := len(g.Consumers) < g.InAll || slices.ContainsFunc(g.Consumers, func(c Consumer) bool { return !c.Away })
+	finished := int(s.Length) - int(g.Lag) - g.Pending
+	if !active || finished <= 0 {
+		return ""
+	}
+	return "up to " + display.Count(finished, "finished job", "finished jobs")
+}
+
 func (r *Report) checkFailingEntries() {
 	failing := r.groupsWhere(func(g *Group) bool { return g.Repeated != "" && !g.Rules.Paused })
 	slices.SortStableFunc(failing, func(a, b streamGroup) int { return cmp.Compare(b.Times, a.Times) })
@@ -137,6 +160,8 @@ func (g *Group) cause(now time.Time) string {
 		return silence
 	case inactive == g.InAll:
 		return "No consumer has read since " + display.Clock(now.Add(-seconds(latest)), now) + "."
+	case g.LongRun.ID != "":
+		return "It has been running " + g.describeLongRun() + ". " + longRunAdvice
 	case g.Blocked:
 		return display.Count(g.Waiting+int(g.LagBlocked), "entry is waiting", "entries are waiting") + " for an earlier entry with the same ORDERBY value. More consumers will not help: " +
 			"acknowledge that entry, or fix what makes it fail."

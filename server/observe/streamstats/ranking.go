@@ -73,9 +73,10 @@ func maxValueOf(o *stats.StreamOptions, s *streams.Idle) uint64 {
 	return 0
 }
 
-// isWarned reports whether a group has jobs that time out, keep failing or are parked.
+// isWarned reports whether a group has jobs that time out, keep failing, run long or are parked.
 func isWarned(g *groups.Group, now int64) bool {
-	return now < g.TimesOutUntil() || g.Parked() > 0 || g.Tally().Redeliveries > 0 && repeated(g).Times > 0
+	fails := g.Tally().Redeliveries > 0 && repeated(g).Times > 0
+	return fails || now < g.TimesOutUntil() || g.Parked() > 0 || longRun(g, now).ID != ""
 }
 
 // recentWindow is how long an entry counts as recently added, in ms.

@@ -53,11 +53,16 @@ func fieldsOfRules(p *groups.Policy) (names []display.Text) {
 	for _, t := range f.Terms() {
 		names = append(names, display.Text(t.Field))
 	}
-	if field, sorts := p.SortedBy(); sorts {
+	if field, sorts := p.SortedBy(); sorts && !isOptional(p, field) {
 		names = append(names, display.Text(field))
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// isOptional reports whether a group is sorted as workers for typed jobs set it up, whose jobs need no key and no priority.
+func isOptional(p *groups.Policy, field string) bool {
+	return (p.Ordered && field == "key") || (p.Prioritized && field == "priority")
 }
 
 func recentlyHad(s *keyspace.StreamValue, field string) bool {

@@ -108,6 +108,7 @@ func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name str
 	f.Queue = stats.Queue{
 		Settings: commands.PolicyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Parked: g.Parked(),
 		LagBlocked: min(int64(g.Blocked()), f.Lag), Blocked: isBlocked(s.Stream, g, f.Lag, r.Now),
+		Runnable: groups.Runnable(g, s.Stream, r.Now, f.Lag), LongRun: longRun(g, r.Now),
 		TimesOut: r.Now < g.TimesOutUntil(), Blocker: blockerStats(g, g.OldestBlocker()), HoldsRetention: heldLimit(c.view, s, g) != "",
 	}
 	f.Late, f.Rules = isLate(&r.StreamOptions, s, name, g), ruleStats(s, g, r.Now)
@@ -238,6 +239,25 @@ func stuck(g *groups.Group, now int64) time.Duration {
 		return age(delivered, now)
 	}
 	return 0
+}
+
+// longRunAfter is how long a job runs before it is reported, in ms.
+const longRunAfter = 3_600_000
+
+// longRunFrom returns the time from which a group can have a long run, or neverMs.
+func longRunFrom(g *groups.Group) int64 {
+	if _, began, ok := groups.LongestRun(g); ok {
+		return min(began, neverMs) + longRunAfter
+	}
+	return neverMs
+}
+
+func longRun(g *groups.Group, now int64) stats.LongRun {
+	p, began, ok := groups.LongestRun(g)
+	if !ok || now-began < longRunAfter || p.Idle(now) >= g.Policy().AckWait || g.Aborted(p.ID) {
+		return stats.LongRun{}
+	}
+	return stats.LongRun{ID: p.ID.String(), Consumer: display.Text(g.Name(p.Owner)), Seconds: age(began, now).Seconds()}
 }
 
 // age returns the time since ms, clamped to between 0 and 100 years, because clients can choose arbitrary timestamps.

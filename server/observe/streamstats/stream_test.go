@@ -112,7 +112,7 @@ func TestStatsOfAStream(t *testing.T) {
 		Name: "jobs", Length: 3, AddedEver: 3, Bytes: 25, First: first, Last: first + 2000, Level: feature.Newest, Groups: 1, Late: true,
 		Shown: []stats.Group{{
 			Name: "crew", Pending: 1, LastDelivered: first, EntriesRead: 1, Lag: 2, Behind: 88 * time.Second, Stuck: 89 * time.Second, Late: true,
-			Unfinished: 90 * time.Second, Done: stats.Done{Deliveries: 1}, Queue: stats.Queue{InFlight: 1},
+			Unfinished: 90 * time.Second, Done: stats.Done{Deliveries: 1}, Queue: stats.Queue{InFlight: 1, Runnable: 3},
 			Consumers: 2, Shown: []stats.Consumer{{Name: "ann", Pending: 1, Idle: 89 * time.Second, Inactive: 89 * time.Second}, {Name: "bob", Idle: 88 * time.Second, Inactive: -1}},
 		}},
 	}
@@ -349,6 +349,56 @@ func TestEntriesAreCountedBetweenIDs(t *testing.T) {
 			if err != nil || got != want {
 				t.Errorf("from %d to %d: %d (%v), want %d", from, to, got, err, want)
 			}
+		}
+	}
+}
+
+func TestJobThatRunsForAnHourIsReported(t *testing.T) {
+	m := queueWith(t, feature.Newest, "", "a")
+	m.expect(t, "XQ.ALTER jobs GROUP g ACKWAIT 900000\nALL c => (1-0)")
+	for i := range 6 {
+		if run := m.streams(1).Shown[0].Shown[0].Queue.LongRun; run != (stats.LongRun{}) {
+			t.Fatalf("after %d heartbeats: %+v", i, run)
+		}
+		m.now += 600_000
+		m.expect(t, "XQ.TOUCH jobs g c IDS 1 1")
+	}
+	if run := m.streams(1).Shown[0].Shown[0].Queue.LongRun; run != (stats.LongRun{ID: "1-0", Consumer: "c", Seconds: 3600}) {
+		t.Errorf("after an hour: %+v", run)
+	}
+	m.expect(t, "XQ.TOUCH jobs g c IDS 1 1 ERROR again")
+	if run := m.streams(1).Shown[0].Shown[0].Queue.LongRun; run != (stats.LongRun{}) {
+		t.Errorf("in the next attempt: %+v", run)
+	}
+}
+
+func TestJobThatWorkersKeepReturningIsReported(t *testing.T) {
+	m := queueWith(t, feature.Newest, "", "a")
+	circling := func() (id string) {
+		for _, w := range (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, MayLag: func(string) time.Duration { return time.Hour }}) {
+			id += w.Circling
+		}
+		return id
+	}
+	for i, want := range []string{"", "", "", "1-0"} {
+		m.expect(t, "ALL c => (1-0)\nXQ.NACK jobs g c SILENT IDS 1 1 DELAY 1000 ERROR unknown")
+		if got := circling(); got != want {
+			t.Errorf("after %d returns: got %q, want %q", i+1, got, want)
+		}
+		m.now += 100_000
+	}
+	m.expect(t, "ALL c => (1-0)\nXQ.NACK jobs g c FAIL IDS 1 1")
+	if got := circling(); got != "" {
+		t.Errorf("after a real attempt: got %q", got)
+	}
+}
+
+func TestOptionalKeyOfTypedJobsIsNotMissing(t *testing.T) {
+	for settings, want := range map[string]int{"ORDERBY key": 0, "PRIORITYBY priority": 0, "ORDERBY kye": 1} {
+		m := queueWith(t, feature.Newest, settings, "a")
+		s, _ := streamstats.Views{m.machine.View()}.Stream(0, []byte("jobs"), stats.StreamOptions{Now: m.now, MayLag: func(string) time.Duration { return time.Hour }})
+		if got := s.Shown[0].Rules.MissingFields; len(got) != want {
+			t.Errorf("%s: the missing fields are %v", settings, got)
 		}
 	}
 }

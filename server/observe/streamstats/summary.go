@@ -291,7 +291,7 @@ func (z *summarizer) addGroups(sum *summary, b *streamBounds, s *keyspace.Stream
 		if !sum.valid.before(lateFrom(z.StreamOptions, name, g, waiting)) {
 			b.need |= rankLate
 		}
-		if isWarned(g, z.Now) {
+		if !sum.valid.before(longRunFrom(g)) || isWarned(g, z.Now) {
 			b.need |= rankWarned
 			sum.valid.before(g.TimesOutUntil())
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -61,12 +62,16 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		AwaitsMemory:       commands.IndexAwaitsMemory(s, maxBacklog),
 	})
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		report(name, stats.GroupWarning{
+		w := stats.GroupWarning{
 			Parked:       g.Parked(),
 			HeldLimit:    heldLimit(z.view, s, g),
 			ReordersKey:  reorderedKey(s, g.Policy()),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
-		})
+		}
+		if id, err, ok := groups.Circling(g); ok {
+			w.Circling, w.CirclingError = id.String(), display.Text(clip.Text(err, maxShownValue))
+		}
+		report(name, w)
 		return true
 	})
 	if x := s.Index(); x != nil && x.Unique {

@@ -121,7 +121,7 @@ func (g *groups) List(ctx context.Context, r *millracev1.ListGroupsRequest) (*mi
 		}
 		if queue, ok := queues[one.Name]; ok {
 			info.Rules = rulesOf(queue)
-			info.Backlog = new(queue.Backlog)
+			info.Backlog, info.Runnable = new(queue.Backlog), queue.Runnable
 		}
 		if one.Lag != -1 { // go-redis' value for an unknown lag
 			info.Lag = &one.Lag
