@@ -34,6 +34,10 @@ func (c *clientCommand) addQueue() *string {
 	return c.own.Flags.StringP("group", "g", "", "`name` of the group, if the stream has several work queues")
 }
 
+func (c *clientCommand) addJobFilter() *[]string {
+	return c.own.Flags.StringArray("filter", nil, "only jobs that match `field=pattern`, such as type=mail; can be repeated")
+}
+
 // addJobRef adds the flags that select a job together with the arguments.
 func (c *clientCommand) addJobRef() func(args []string) admin.JobRef {
 	group := c.addQueue()
@@ -45,16 +49,20 @@ func (c *clientCommand) addJobRef() func(args []string) admin.JobRef {
 
 func newJobList() *cobra.Command {
 	c := newClientCommand("list stream [state]", "Count the jobs in each state, or list those in one",
-		"  millrace job list jobs\n  millrace job list jobs retrying --limit 20")
+		"  millrace job list jobs\n  millrace job list jobs retrying --filter type=mail --limit 20")
 	c.Long = "Count the jobs in each state, or list those in one state, the finished ones newest first.\n" +
 		"The states are " + strings.Join(xqreply.ListedStates(), ", ") + ".\nFinished jobs are known only if the group has --history."
-	group, limit := c.addQueue(), c.addLimit()
+	group, filters, limit := c.addQueue(), c.addJobFilter(), c.addLimit()
 	return c.prints(admin.JobList{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		state := strings.ToLower(strings.Join(args[1:], ""))
 		if len(args) > 1 && !slices.Contains(xqreply.ListedStates(), state) {
 			return nil, usageError{fmt.Errorf("%q is not a state: use one of %s", args[1], strings.Join(xqreply.ListedStates(), ", "))}
 		}
-		return a.ListJobs(ctx, args[0], *group, state, *limit)
+		only, err := parseFilter(*filters)
+		if err != nil {
+			return nil, err
+		}
+		return a.ListJobs(ctx, args[0], *group, state, only, *limit)
 	})
 }
 
@@ -126,34 +134,62 @@ func (e outcomeError) exitCode() int {
 	return exitJobUnknown
 }
 
+var errFilterWithIDs = usageError{errors.New("--filter cannot be combined with IDs or names")}
+
 func newJobRetry() *cobra.Command {
-	c := newClientCommand("retry stream id|name ...", "Retry parked jobs, or end the backoff of retrying ones",
-		"  millrace job retry jobs 1798761600000-0\n  millrace job retry jobs --all")
-	group := c.addQueue()
-	all := c.own.Flags.Bool("all", false, "retry all jobs that are parked or retrying now, oldest first")
+	c := newClientCommand("retry stream id|name ...", "Retry parked jobs, or end the delay of retrying or returned ones",
+		"  millrace job retry jobs 1798761600000-0\n  millrace job retry jobs --all\n  millrace job retry jobs --filter type=mail")
+	group, filters := c.addQueue(), c.addJobFilter()
+	all := c.own.Flags.Bool("all", false, "retry all jobs that are parked, retrying or returned now, oldest first")
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case *all && len(args) > 1:
 			return usageError{errors.New("--all cannot be combined with IDs or names")}
-		case !*all && len(args) == 1:
-			return usageError{errors.New("pass the IDs or names of the jobs, or --all")}
+		case len(*filters) > 0 && len(args) > 1:
+			return errFilterWithIDs
+		case !*all && len(*filters) == 0 && len(args) == 1:
+			return usageError{errors.New("pass the IDs or names of the jobs, or --all or --filter")}
 		}
 		return wantArgs(1, math.MaxInt)(cmd, args)
 	}
 	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		if *all {
-			return a.RetryAllJobs(ctx, args[0], *group)
+		if len(args) > 1 {
+			return a.RetryJobs(ctx, args[0], *group, args[1:])
 		}
-		return a.RetryJobs(ctx, args[0], *group, args[1:])
+		only, err := parseFilter(*filters)
+		if err != nil {
+			return nil, err
+		}
+		return a.RetryAllJobs(ctx, args[0], *group, only)
 	})
 }
 
 func newJobCancel() *cobra.Command {
 	c := newClientCommand("cancel stream id ...", "Cancel jobs and delete their entries, for all groups",
-		"  millrace job cancel jobs 1798761600000-0\n  millrace job cancel jobs report")
-	c.Long = "Cancel jobs and delete their entries, for all groups. The name of a schedule\nworks in place of an ID."
-	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		return a.CancelJobs(ctx, args[0], args[1:])
+		"  millrace job cancel jobs 1798761600000-0\n  millrace job cancel jobs report\n  millrace job cancel jobs --filter type=mail")
+	c.Long = "Cancel jobs and delete their entries, for all groups. The name of a schedule\nworks in place of an ID. With --filter, the command counts the unfinished jobs\n" +
+		"that match, asks, and cancels only those. It keeps recurring schedules."
+	group, filters := c.addQueue(), c.addJobFilter()
+	c.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(*filters) == 0 && *group != "":
+			return usageError{errors.New("--group needs --filter: an ID is canceled for all groups")}
+		case len(*filters) == 0:
+			return wantArgs(2, math.MaxInt)(cmd, args)
+		case len(args) > 1:
+			return errFilterWithIDs
+		}
+		return wantArgs(1, 1)(cmd, args)
+	}
+	return c.asks().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		if len(args) > 1 {
+			return a.CancelJobs(ctx, args[0], args[1:])
+		}
+		only, err := parseFilter(*filters)
+		if err != nil {
+			return nil, err
+		}
+		return a.CancelMatches(ctx, args[0], *group, only)
 	})
 }
 

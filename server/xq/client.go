@@ -17,6 +17,8 @@ type Client struct {
 	Do func(args ...any) *redis.Cmd
 	// Once runs a command that must not be applied twice. It is needed only if Do retries.
 	Once func(args ...any) *redis.Cmd
+	// Pipeline runs reads together. Without it, Do runs each.
+	Pipeline func(commands [][]any) []*redis.Cmd
 }
 
 // On returns a client for a single connection.
@@ -29,6 +31,16 @@ func (c Client) once(args ...any) *redis.Cmd {
 		return c.Do(args...)
 	}
 	return c.Once(args...)
+}
+
+func (c Client) pipeline(commands [][]any) (replies []*redis.Cmd) {
+	if c.Pipeline != nil {
+		return c.Pipeline(commands)
+	}
+	for _, args := range commands {
+		replies = append(replies, c.Do(args...))
+	}
+	return replies
 }
 
 // Report runs a MILLRACE subcommand, and decodes its JSON reply.
@@ -53,13 +65,23 @@ func (c Client) NewestFields(stream string, n int) ([][][]byte, error) {
 	entries, err := c.Do("XREVRANGE", stream, "+", "-", "COUNT", n).Slice()
 	fields := make([][][]byte, len(entries))
 	for i, e := range entries {
-		_, texts := redisconn.Entry(e)
-		for _, text := range texts {
-			word, _ := text.(string)
-			fields[i] = append(fields[i], []byte(word))
-		}
+		fields[i] = FieldsOf(e)
 	}
 	return fields, err
+}
+
+// FieldsOf returns the alternating names and values of an entry in a reply.
+func FieldsOf(entry any) [][]byte {
+	_, texts := redisconn.Entry(entry)
+	return bytesOf(texts)
+}
+
+func bytesOf(texts []any) (all [][]byte) {
+	for _, text := range texts {
+		word, _ := text.(string)
+		all = append(all, []byte(word))
+	}
+	return all
 }
 
 // Range runs XQ.RANGE. next is empty at the end of the range.

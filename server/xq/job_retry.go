@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -23,28 +25,61 @@ func SortOldestFirst(jobs []FailedJob) []FailedJob {
 	return slices.CompactFunc(jobs, func(a, b FailedJob) bool { return a.ID == b.ID })
 }
 
-// FailedJobs returns all jobs in some states, oldest first, except those that were redriven already.
+// FailedJobs returns all jobs in some states that pass a filter, which may be nil, oldest first. It omits
+// those that were redriven already, and waiting ones unless a worker has returned them.
 // Callers list them before the first retry, so that a job that fails again is not retried again.
-func (c Client) FailedJobs(stream, group string, states ...string) (jobs []FailedJob, _ error) {
+func (c Client) FailedJobs(q Queue, only *filter.Filter, states ...string) (jobs []FailedJob, _ error) {
 	for _, state := range states {
-		for cursor, more := "", true; more; {
-			page, next, err := c.Jobs(stream, group, state, cursor, retryBatch)
-			if err != nil {
-				return nil, err
-			}
-			for _, j := range page {
-				id, ok := streams.ParseID([]byte(j.ID), 0)
-				if ok && j.RedrivenAs == "" {
-					jobs = append(jobs, FailedJob{id, j.DeadID})
-				}
-			}
-			cursor, more = next, next != ""
+		last := streams.MaxID
+		if state == xqreply.JobWaiting {
+			last = c.lastPending(q)
+		}
+		err := c.eachPage(q, state, retryBatch, func(page []xqreply.Job) (bool, error) {
+			more := len(page) == 0 || idOf(page[len(page)-1]).Less(last)
+			failed, err := c.failedIn(q, page, only)
+			jobs = append(jobs, failed...)
+			return more, err
+		})
+		if err != nil {
+			return nil, err
 		}
 	}
 	return SortOldestFirst(jobs), nil
 }
 
-// Retry retries parked and retrying jobs now, and reports for each whether it was in one of those states.
+func (c Client) failedIn(q Queue, page []xqreply.Job, only *filter.Filter) (jobs []FailedJob, _ error) {
+	page = slices.DeleteFunc(page, func(j xqreply.Job) bool {
+		return j.ID == "" || j.RedrivenAs != "" || (j.State == xqreply.JobWaiting && !j.Returned())
+	})
+	if only == nil {
+		for _, j := range page {
+			jobs = append(jobs, FailedJob{idOf(j), j.DeadID})
+		}
+		return jobs, nil
+	}
+	matches, err := c.Matching(q, page, only)
+	for _, j := range matches {
+		jobs = append(jobs, FailedJob{idOf(j.Job), j.DeadID})
+	}
+	return jobs, err
+}
+
+func idOf(j xqreply.Job) streams.ID {
+	id, _ := streams.ParseID([]byte(j.ID), 0)
+	return id
+}
+
+// lastPending returns an upper bound of a group's pending IDs, which ends a search for returned jobs before the backlog.
+func (c Client) lastPending(q Queue) streams.ID {
+	summary, _ := c.Do("XPENDING", q.Stream, q.Group).Slice()
+	if len(summary) < 3 { // the user may lack the permission
+		return streams.MaxID
+	}
+	last, _ := summary[2].(string)
+	return idOf(xqreply.Job{ID: last})
+}
+
+// Retry retries parked, retrying and returned jobs now, and reports for each whether it was in one of those states.
 func (c Client) Retry(stream, group string, ids ...string) ([]bool, error) {
 	return c.once(append([]any{"XQ.RETRY", stream, group}, redisconn.Args(ids)...)...).BoolSlice()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -29,6 +30,7 @@ type DeadLetter struct {
 	Reason   display.Text    `json:"reason"`
 	Error    display.Text    `json:"error"`
 	Fields   json.RawMessage `json:"fields"`
+	Failed   []Attempt       `json:"failed_attempts"` // the latest five, if there were several
 }
 
 // knownAttempts returns nil if a permanent failure has replaced the number, as it did below feature level 7 for a parked job.
@@ -65,15 +67,16 @@ func (o origin) includes(d DeadLetter) bool {
 
 // deadLetterOf reports false for an entry that is no dead letter.
 func deadLetterOf(e client.Entry) (DeadLetter, bool) {
-	const added = 2 * 8 // the dead- fields
-	own := max(len(e.Fields)-added, 0)
+	own, report, failed := xqreply.SplitDeadLetter(e.Fields)
 	get := func(name string) display.Text {
-		value, _ := filter.Value(e.Fields[own:], "dead-"+name)
+		value, _ := filter.Value(report, "dead-"+name)
 		return display.Text(value)
 	}
 	attempts, _ := strconv.Atoi(string(get("deliveries")))
-	fields := jsonbytes.AppendFields(nil, e.Fields[:own])
-	return DeadLetter{e.ID.String(), int64(e.ID.Ms), get("stream"), get("group"), get("id"), attempts, get("reason"), get("error"), fields}, get("id") != ""
+	return DeadLetter{
+		ID: e.ID.String(), TimeMs: int64(e.ID.Ms), Stream: get("stream"), Group: get("group"), JobID: get("id"), Attempts: attempts,
+		Reason: get("reason"), Error: get("error"), Fields: jsonbytes.AppendFields(nil, own), Failed: attemptsOf(failed),
+	}, get("id") != ""
 }
 
 // eachDeadLetter calls f for the dead letters in a range that pass a filter, until it returns false.

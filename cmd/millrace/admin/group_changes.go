@@ -242,12 +242,20 @@ func (a *Admin) Resume(ctx context.Context, stream, group string) (Done, error) 
 
 // DeleteGroup deletes a group.
 func (a *Admin) DeleteGroup(ctx context.Context, stream, group string) (Done, error) {
-	g, err := a.describeGroup(ctx, stream, group)
+	s, err := a.describe(ctx, stream)
 	if err != nil {
 		return Done{}, err
 	}
+	g := findGroup(s, group)
+	if g == nil {
+		return Done{}, noGroup(stream, group)
+	}
 	contents := fmt.Sprintf("%s pending and %s undelivered entries", display.Number(int64(g.Pending)), display.Number(g.Lag))
-	if err := a.Confirm("deletes a group with " + contents); err != nil {
+	effect := "deletes a group with " + contents
+	if reruns := s.Reruns(g); reruns != "" {
+		effect += "; its active consumers can create it again, and would then run " + reruns + " again"
+	}
+	if err := a.Confirm(effect); err != nil {
 		return Done{}, err
 	}
 	return done(g.Pending+int(g.Lag), "Deleted group %q with %s.", group, contents), a.Change(ctx, "XGROUP", "DESTROY", stream, group).Err()

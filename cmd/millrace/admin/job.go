@@ -13,8 +13,11 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/errtext"
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // Job is the state of a job. A field that does not apply has its zero value.
@@ -32,6 +35,8 @@ type Job struct {
 	ResultDropped bool          `json:"result_dropped"`
 	DeadID        string        `json:"dead_id"`
 	RedrivenAs    string        `json:"redriven_as"`
+	Failed        []Attempt     `json:"failed_attempts"` // the latest five, oldest first
+	Contents
 }
 
 func jobOf(group string, j xqreply.Job) Job {
@@ -39,8 +44,14 @@ func jobOf(group string, j xqreply.Job) Job {
 		ID: j.ID, Group: display.Text(group), State: j.State, Attempts: j.Attempts, Consumer: display.Text(j.Consumer),
 		DueMs: j.Due, FinishedMs: j.Finished, Error: display.Text(j.Error),
 		Progress: (*display.Text)(j.Progress), Result: (*display.Text)(j.Result), ResultDropped: j.ResultDropped,
-		DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
+		DeadID: j.DeadID, RedrivenAs: j.RedrivenAs, Failed: attemptsOf(j.Failed),
 	}
+}
+
+func fullJobOf(group string, full xq.FullJob) Job {
+	j := jobOf(group, full.Job)
+	j.Contents = contentsOf(full.Fields)
+	return j
 }
 
 func (j Job) String() string {
@@ -49,10 +60,14 @@ func (j Job) String() string {
 		result = "(dropped: the worker could not store it)"
 	}
 	t := table{
-		{"id", j.ID}, {"group", j.Group.String()}, {"state", j.State}, {"attempts", formatOptional(j.Attempts)},
+		{"id", j.ID}, {"type", j.Type.String()}, {"data", j.Data.String()},
+		{"group", j.Group.String()}, {"state", j.State}, {"attempts", formatOptional(j.Attempts)},
 		{"consumer", j.Consumer.String()}, {"due", formatTime(j.DueMs)}, {"finished", formatTime(j.FinishedMs)},
 		{"progress", formatOptional(j.Progress)}, {"result", result},
 		{"dead letter", j.DeadID}, {"redriven as", j.RedrivenAs},
+	}
+	for _, a := range j.Failed {
+		t = append(t, []string{"failed", fmt.Sprintf("%s at %s: %s", formatTime(a.EndedMs), a.Consumer, display.Text(errtext.Message(string(a.Error))))})
 	}
 	label := "error"
 	for line := range strings.Lines(string(j.Error)) { // often a stack trace
@@ -121,7 +136,19 @@ func (a *Admin) lookUpJob(ctx context.Context, r *JobRef) (xqreply.Job, error) {
 // ShowJob returns the current state of a job.
 func (a *Admin) ShowJob(ctx context.Context, r JobRef) (Job, error) {
 	j, err := a.readJob(ctx, &r)
-	return jobOf(r.Group, j), err
+	if err != nil || (j.ID == "" && j.State != xqreply.JobScheduled) {
+		return jobOf(r.Group, j), err
+	}
+	j.Name = r.Job
+	q := xq.Queue{Stream: r.Stream, Group: r.Group}
+	if j.DeadID != "" {
+		q = a.queue(ctx, r.Stream, r.Group)
+	}
+	full, err := a.XQ(ctx).WithFields(q, []xqreply.Job{j})
+	if err != nil {
+		return Job{}, err
+	}
+	return fullJobOf(r.Group, full[0]), nil
 }
 
 const (
@@ -169,7 +196,31 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (D
 	return done(len(refs), "Canceled %s.", count), nil
 }
 
-// RetryJobs retries the parked and retrying ones among some jobs. It returns an error if there are others.
+// CancelMatches cancels the unfinished jobs that pass a filter now, after a confirmation.
+func (a *Admin) CancelMatches(ctx context.Context, stream, group string, only *filter.Filter) (Done, error) {
+	group, err := a.chooseQueue(ctx, stream, group)
+	if err != nil {
+		return Done{}, err
+	}
+	plan, err := a.XQ(ctx).PlanCancellation(xq.Queue{Stream: stream, Group: group}, only)
+	if err == nil && plan.Len() > 0 {
+		err = a.Confirm("cancels " + display.Count(plan.Len(), "job", "jobs") + " for all groups")
+	}
+	if err != nil {
+		return Done{}, err
+	}
+	canceled, err := a.XQ(ctx).CancelPlanned(plan)
+	count := display.Count(canceled, "job", "jobs")
+	switch {
+	case err != nil:
+		return Done{}, fmt.Errorf("stopped after canceling %s: %w", count, err)
+	case canceled < plan.Len():
+		return done(canceled, "Canceled %s. Skipped %d that had finished or were replaced meanwhile.", count, plan.Len()-canceled), nil
+	}
+	return done(canceled, "Canceled %s.", count), nil
+}
+
+// RetryJobs retries the parked, retrying and returned ones among some jobs. It returns an error if there are others.
 func (a *Admin) RetryJobs(ctx context.Context, stream, group string, refs []string) (Done, error) {
 	group, err := a.chooseQueue(ctx, stream, group)
 	if err != nil {
@@ -201,14 +252,14 @@ func (a *Admin) RetryJobs(ctx context.Context, stream, group string, refs []stri
 	return done(len(refs), "Retried %s.", count), nil
 }
 
-// RetryAllJobs retries the jobs that are parked or retrying now, oldest first.
-func (a *Admin) RetryAllJobs(ctx context.Context, stream, group string) (Done, error) {
+// RetryAllJobs retries the jobs that are parked, retrying or returned now and pass a filter, oldest first.
+func (a *Admin) RetryAllJobs(ctx context.Context, stream, group string, only *filter.Filter) (Done, error) {
 	group, err := a.chooseQueue(ctx, stream, group)
 	if err != nil {
 		return Done{}, err
 	}
 	// In this order, the listing also finds a job that is parked meanwhile.
-	jobs, err := a.XQ(ctx).FailedJobs(stream, group, xqreply.JobRetrying, xqreply.JobParked)
+	jobs, err := a.XQ(ctx).FailedJobs(xq.Queue{Stream: stream, Group: group}, only, xqreply.JobWaiting, xqreply.JobRetrying, xqreply.JobParked)
 	if err != nil {
 		return Done{}, err
 	}

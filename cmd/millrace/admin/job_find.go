@@ -63,16 +63,20 @@ type jobFinder struct {
 // except as a dead letter.
 func (a *Admin) FindJobs(ctx context.Context, s JobSearch) (FoundJobs, error) {
 	// Without a work queue, the search fails even if nothing matches.
-	probe, err := a.ShowJob(ctx, JobRef{Stream: s.Stream, Group: s.Group, Job: "0-0"})
-	if err != nil {
+	probe := JobRef{Stream: s.Stream, Group: s.Group, Job: "0-0"}
+	if _, err := a.readJob(ctx, &probe); err != nil {
 		return FoundJobs{}, err
 	}
-	s.Group = string(probe.Group)
+	s.Group = probe.Group
 	f := jobFinder{a, s, FoundJobs{Jobs: []FoundJob{}}, map[string]int{}}
 	for _, search := range []func(context.Context) error{f.searchEntries, f.searchDeadLetters, f.searchSchedules} {
 		if err := search(ctx); err != nil {
 			return FoundJobs{}, err
 		}
+	}
+	for i := range f.found.Jobs {
+		j := &f.found.Jobs[i]
+		j.Contents = contentsOf(decodeFields(j.Fields))
 	}
 	return f.found, nil
 }
@@ -143,7 +147,7 @@ func (f *jobFinder) addDeadLetter(ctx context.Context, d DeadLetter) error {
 	if i, listed := f.index[id.String()]; listed && f.found.Jobs[i].State == xqreply.JobUnknown {
 		f.found.Jobs[i].Job = Job{
 			ID: id.String(), Group: d.Group, State: xqreply.JobDead, Attempts: d.knownAttempts(),
-			FinishedMs: d.TimeMs, Error: cmp.Or(d.Error, d.Reason), DeadID: d.ID,
+			FinishedMs: d.TimeMs, Error: cmp.Or(d.Error, d.Reason), DeadID: d.ID, Failed: d.Failed,
 		}
 	}
 	return err
@@ -153,7 +157,7 @@ func (f *jobFinder) searchSchedules(ctx context.Context) error {
 	return f.eachScheduled(ctx, f.Stream, func(s xq.Scheduled) bool {
 		due, fields := uint64(s.DueMs), scheduledFields(s)
 		if f.From.Ms <= due && due <= f.To.Ms && f.Filter.Matches(fields) && f.admit() {
-			j := Job{Group: display.Text(f.Group), State: xqreply.JobScheduled, Attempts: new(int64), DueMs: s.DueMs}
+			j := Job{Group: display.Text(f.Group), State: xqreply.JobScheduled, Attempts: new(int64), DueMs: s.DueMs, Failed: []Attempt{}}
 			f.found.Jobs = append(f.found.Jobs, FoundJob{j, display.Text(s.Name), jsonbytes.AppendFields(nil, fields)})
 		}
 		return !f.found.Truncated && due <= f.To.Ms

@@ -7,7 +7,9 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // ListedJob is a job, or a schedule with its name.
@@ -26,7 +28,7 @@ type JobList struct {
 	// It is nil if the user may not read the group's settings.
 	History *bool `json:"history"`
 
-	mayHaveDeadLetters bool
+	mayHaveDeadLetters, filtered bool
 }
 
 const deadLettersHint = "To list the dead letters, use millrace dlq list.\n"
@@ -35,12 +37,15 @@ func (l JobList) String() string {
 	switch {
 	case l.State == "":
 		return l.formatCounts()
-	case l.State == xqreply.JobDead && l.mayHaveDeadLetters && len(l.Jobs) == 0:
+	case l.State == xqreply.JobDead && l.mayHaveDeadLetters && len(l.Jobs) == 0 && !l.filtered:
 		return cmp.Or(l.whyNoRecords(), "No dead jobs are recorded.\n") + deadLettersHint
 	case len(l.Jobs) > 0:
 		return l.formatJobs()
 	case needsRecord(l.State) && l.whyNoRecords() != "":
 		return l.whyNoRecords()
+	}
+	if l.filtered {
+		return "No " + l.State + " jobs match the filter.\n"
 	}
 	return "No jobs are " + l.State + ".\n"
 }
@@ -76,6 +81,9 @@ func (l JobList) formatCounts() string {
 	if l.mayHaveDeadLetters && l.Counts[xqreply.JobDead] == 0 {
 		notes += deadLettersHint
 	}
+	if l.filtered {
+		notes += "A finished job matches only while its entry or dead letter exists.\n"
+	}
 	if notes != "" {
 		notes = "\n" + notes
 	}
@@ -83,24 +91,25 @@ func (l JobList) formatCounts() string {
 }
 
 func (l JobList) formatJobs() string {
-	t := newTable("JOB", "DUE OR FINISHED", "ATTEMPTS", "CONSUMER", "PROGRESS", "ERROR")
+	t := newTable("JOB", "TYPE", "DATA", "DUE OR FINISHED", "ATTEMPTS", "CONSUMER", "PROGRESS", "ERROR")
 	for _, j := range l.Jobs {
 		progress := ""
 		if j.Progress != nil {
 			progress = shortCell(*j.Progress)
 		}
-		t.add(cmp.Or(j.ID, j.Name.String()), formatTime(cmp.Or(j.FinishedMs, j.DueMs)), formatOptional(j.Attempts), j.Consumer.String(), progress, shortError(j.Error))
+		t.add(cmp.Or(j.ID, j.Name.String()), shortCell(j.Type), shortCell(j.Data), formatTime(cmp.Or(j.FinishedMs, j.DueMs)), formatOptional(j.Attempts), j.Consumer.String(), progress, shortError(j.Error))
 	}
 	return t.String() + more(l.Truncated)
 }
 
 // ListJobs counts the jobs of a work queue, and lists up to limit in a state, unless that is empty.
-func (a *Admin) ListJobs(ctx context.Context, stream, group, state string, limit int) (l JobList, err error) {
+// With a filter, it counts and lists the jobs that pass it.
+func (a *Admin) ListJobs(ctx context.Context, stream, group, state string, only *filter.Filter, limit int) (l JobList, err error) {
 	group, err = a.chooseQueue(ctx, stream, group)
 	if err != nil {
 		return l, err
 	}
-	l = JobList{State: state, Jobs: []ListedJob{}}
+	l = JobList{State: state, Jobs: []ListedJob{}, filtered: only != nil}
 	l.Counts, err = a.XQ(ctx).JobCounts(stream, group)
 	if err != nil {
 		return l, err
@@ -110,20 +119,37 @@ func (a *Admin) ListJobs(ctx context.Context, stream, group, state string, limit
 	if l.History != nil && !*l.History { // below level 9, the server reports zeros
 		maps.DeleteFunc(l.Counts, func(state string, _ int64) bool { return needsRecord(state) })
 	}
-	for cursor := ""; err == nil && state != "" && !l.Truncated; {
-		var page []xqreply.Job
-		page, cursor, err = a.XQ(ctx).Jobs(stream, group, state, cursor, min(limit-len(l.Jobs), pageOfJobs)+1)
-		for _, j := range page {
-			l.Truncated = len(l.Jobs) == limit
-			if !l.Truncated {
-				l.Jobs = append(l.Jobs, ListedJob{jobOf(group, j), display.Text(j.Name)})
+	if err != nil || (state == "" && only == nil) {
+		return l, err
+	}
+	q := a.queue(ctx, stream, group)
+	if state != "" && only != nil {
+		clear(l.Counts) // counting the matches in other states would read all their entries
+	}
+	for _, each := range xqreply.ListedStates() {
+		if _, counted := l.Counts[each]; each == state || (state == "" && counted) {
+			if err := l.add(a.XQ(ctx), q, each, only, limit); err != nil {
+				return l, err
 			}
 		}
-		if cursor == "" {
-			break
-		}
 	}
-	return l, err
+	return l, nil
 }
 
-const pageOfJobs = 500
+// add lists the jobs of a state if that is l.State, and with a filter counts them.
+func (l *JobList) add(c xq.Client, q xq.Queue, state string, only *filter.Filter, limit int) error {
+	if l.filtered {
+		l.Counts[state] = 0
+	}
+	return c.EachJob(q, state, only, func(j xq.FullJob) bool {
+		if l.filtered {
+			l.Counts[state]++
+		}
+		if state == l.State {
+			if l.Truncated = len(l.Jobs) == limit; !l.Truncated {
+				l.Jobs = append(l.Jobs, ListedJob{fullJobOf(q.Group, j), display.Text(j.Name)})
+			}
+		}
+		return l.filtered || !l.Truncated
+	})
+}

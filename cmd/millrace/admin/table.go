@@ -78,9 +78,16 @@ func formatOptional[T any](value *T) string {
 
 // shortFields returns a cell for the output of jsonbytes.AppendFields.
 func shortFields(encoded json.RawMessage) string {
+	return ansi.Truncate(client.FormatFields(decodeFields(encoded)), 28, "…")
+}
+
+func decodeFields(encoded json.RawMessage) (all [][]byte) {
 	var fields jsonbytes.Fields
 	_ = fields.UnmarshalJSON(encoded) // this package has encoded them
-	return ansi.Truncate(client.FormatFields(fields), 28, "…")
+	for _, text := range fields {
+		all = append(all, []byte(text))
+	}
+	return all
 }
 
 // shortError returns a cell with the message of an error.

@@ -146,7 +146,38 @@ func (s *Session) XQ(ctx context.Context) xq.Client {
 	return xq.Client{
 		Do:   func(args ...any) *redis.Cmd { return s.Do(ctx, args...) },
 		Once: func(args ...any) *redis.Cmd { return s.Change(ctx, args...) },
+
+		Pipeline: func(commands [][]any) []*redis.Cmd { return s.pipeline(ctx, commands) },
 	}
+}
+
+// pipeline is like Do for several small reads. After an outage, it repeats all of them.
+func (s *Session) pipeline(ctx context.Context, commands [][]any) []*redis.Cmd {
+	replies := make([]*redis.Cmd, len(commands))
+	failed := s.Retry(ctx, func(d *redisconn.Duplex) (transient error) {
+		var err error
+		for _, args := range commands {
+			err = cmp.Or(err, d.WriteCommand(args))
+		}
+		if err := cmp.Or(err, d.Flush()); err != nil {
+			return err
+		}
+		for i := range replies {
+			reply, err := d.ReadOwned()
+			if err != nil {
+				return err
+			}
+			err = ErrorOf(reply)
+			if replies[i] = decoded(reply, err); IsTransient(err) {
+				transient = err
+			}
+		}
+		return transient
+	})
+	for i := 0; i < len(replies) && failed != nil; i++ {
+		replies[i] = decoded(nil, failed)
+	}
+	return replies
 }
 
 // Exchange runs one command within Retry, and returns its encoded reply.

@@ -133,7 +133,13 @@ func withRawTexts(args []any) []any {
 
 // xq returns the typed client, which runs commands with do.
 func (r *request) xq() xq.Client {
-	return xq.Client{Do: func(args ...any) *redis.Cmd { return r.do(args[0].(string), args[1:]...) }}
+	return xq.Client{
+		Do: func(args ...any) *redis.Cmd { return r.do(args[0].(string), args[1:]...) },
+		Pipeline: func(commands [][]any) []*redis.Cmd {
+			replies, _ := r.pipeline(len(commands), func(i int) []any { return commands[i] }) // each reply has the error too
+			return replies
+		},
+	}
 }
 
 // isNoPerm reports whether err is a NOPERM reply. A page then omits the data from that command.

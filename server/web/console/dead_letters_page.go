@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // deadLettersPage is the data of the page that lists all dead letters.
@@ -189,10 +190,9 @@ func deadLetterRowOf(in subject, raw any, now time.Time) (s deadLetterRow, ok bo
 	if !ok {
 		return s, false
 	}
-	e := entryOf(raw)
-	own := len(e.Fields) - len(deadLetterFields)
-	end := e.Fields[own:]
-	e.Fields = e.Fields[:own]
+	own, report, _ := xqreply.SplitDeadLetter(xq.FieldsOf(raw))
+	e, end := entryWith(own), entryWith(report).Fields
+	e.ID = l.ID
 	times := end[4].Value
 	if times == display.Text(strconv.FormatInt(math.MaxInt64, 10)) { // the job was parked below feature level 7
 		times = notKnown

@@ -49,6 +49,14 @@ func entryOf(raw any) entry {
 	return e
 }
 
+// entryWith returns an entry without an ID, for alternating names and values.
+func entryWith(fields [][]byte) (e entry) {
+	for i := 0; i < len(fields); i += 2 {
+		e.Fields = append(e.Fields, field{Name: display.Text(fields[i]), Value: display.Text(fields[i+1])})
+	}
+	return e
+}
+
 func textOf(raw any) display.Text {
 	text, _ := raw.(string)
 	return display.Text(text)

@@ -91,12 +91,15 @@ func resumeGroup(r *request, p subject) (string, error) {
 }
 
 func removeGroup(r *request, p subject) (string, error) {
-	g, err := r.group(p)
+	s, g, err := r.streamWithGroup(p)
 	if err != nil {
 		return "", err
 	}
-	if err := r.confirm("Delete consumer group "+p.Group.String()+" with "+display.Count(g.Pending, "pending entry", "pending entries")+
-		"? The entries remain in the stream.", "Delete group"); err != nil {
+	text := "Delete consumer group " + p.Group.String() + " with " + display.Count(g.Pending, "pending entry", "pending entries") + "? The entries remain in the stream."
+	if reruns := s.Reruns(g); reruns != "" {
+		text += " Its active consumers can create it again, and would then run " + reruns + " again."
+	}
+	if err := r.confirm(text, "Delete group"); err != nil {
 		return "", err
 	}
 	err = r.do("XGROUP", "DESTROY", p.Stream, p.Group).Err()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/xq"
@@ -19,10 +20,10 @@ var errNoJobSelected = errors.New("select at least one job")
 
 // mayRetry reports whether the user can retry jobs in the state of j.
 func (r *request) mayRetry(p subject, j job, deadLetters display.Text) bool {
-	switch j.State {
-	case xqreply.JobParked, xqreply.JobRetrying:
+	switch {
+	case j.State == xqreply.JobParked, j.State == xqreply.JobRetrying, j.Returned():
 		return r.may("XQ.RETRY", p.Stream, p.Group, "0-1")
-	case xqreply.JobDead:
+	case j.State == xqreply.JobDead:
 		return j.RedrivenAs == "" && r.may("XQ.REDRIVE", deadLettersOr(deadLetters, p), p.Stream, p.Group, "-", "+")
 	}
 	return false
@@ -64,15 +65,44 @@ func describeJobs(refs []string) string {
 	return display.Count(len(refs), "job", "jobs")
 }
 
+const cancelNote = "This deletes the entry or schedule for all consumer groups, and cannot be undone. A worker that has a job is notified at its next heartbeat."
+
+// cancelMatches cancels the jobs in a state that pass a filter. The question carries the highest ID
+// that it has counted, so that later jobs stay.
+func cancelMatches(r *request, p subject, state string) (string, error) {
+	only, err := jobFilter(r.PostFormValue("filter"))
+	if err != nil || only == nil || state == xqreply.JobScheduled {
+		return "", cmp.Or(err, errNoJobSelected)
+	}
+	bound, confirmed := streams.ParseID([]byte(r.PostFormValue("last")), 0)
+	plan, last := xq.Cancellation{Queue: r.queueOf(p, "")}, streams.ID{}
+	err = r.xq().EachJob(plan.Queue, state, only, func(j xq.FullJob) bool {
+		if id, _ := streams.ParseID([]byte(j.ID), 0); !confirmed || !bound.Less(id) {
+			plan.IDs, last = append(plan.IDs, j.ID), topic.Higher(last, id)
+		}
+		return true
+	})
+	if err != nil || plan.Len() == 0 {
+		return "", cmp.Or(err, errors.New("no "+state+" job matches the filter"))
+	}
+	count := display.Count(plan.Len(), state+" job", state+" jobs")
+	if !confirmed || r.PostFormValue(yes) == "" {
+		r.PostForm.Set("last", last.String())
+		return "", &question{"Cancel " + count + " of " + p.Stream.String() + " with " + display.Text(r.PostFormValue("filter")).String() + "?", "Cancel " + count, cancelNote}
+	}
+	cancelled, err := r.xq().CancelPlanned(plan)
+	return partly(cancelled, "Cancelled "+display.Count(cancelled, "job", "jobs")+".", err)
+}
+
 func cancelJobs(r *request, p subject) (string, error) {
+	if state := r.PostFormValue("all"); state != "" {
+		return cancelMatches(r, p, state)
+	}
 	refs, err := r.selectedJobs()
 	if err != nil {
 		return "", err
 	}
-	q := &question{
-		"Cancel " + describeJobs(refs) + " of " + p.Stream.String() + "?", "Cancel job",
-		"This deletes the entry or schedule for all consumer groups, and cannot be undone. A worker that has a job is notified at its next heartbeat.",
-	}
+	q := &question{"Cancel " + describeJobs(refs) + " of " + p.Stream.String() + "?", "Cancel job", cancelNote}
 	if len(refs) > 1 {
 		q.Button = "Cancel " + describeJobs(refs)
 	}
@@ -122,7 +152,11 @@ func retryJobs(r *request, p subject) (string, error) {
 // jobsToRetry returns the jobs that a form selects. A name that has no job gets the ID 0-0.
 func (r *request) jobsToRetry(p subject, g *overview.Group) (jobs []xq.FailedJob, _ error) {
 	if state := r.PostFormValue("all"); state != "" {
-		return r.xq().FailedJobs(string(p.Stream), string(p.Group), state)
+		only, err := jobFilter(r.PostFormValue("filter"))
+		if err != nil {
+			return nil, err
+		}
+		return r.xq().FailedJobs(r.queueOf(p, policyOf(g.Settings).DeadLetters()), only, state)
 	}
 	refs, err := r.selectedJobs()
 	deadline := time.Now().Add(searchTimeout)

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,8 +10,10 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // jobList is the part of a work queue's page that shows the jobs in one state.
@@ -19,6 +22,8 @@ type jobList struct {
 	Tab         jobTab // the one that is shown
 	Rows        []jobRow
 	Next        string // the cursor of the next page; "" on the last
+	Filter      string // field=pattern, or ""
+	Problem     string // why the filter is invalid
 	HasHistory  bool
 	DeadLetters display.Text // the queue's dead-letter stream, if it has one
 
@@ -81,6 +86,9 @@ func (r *request) jobList(p subject, g *overview.Group) (*jobList, error) {
 	}
 	state := job{xqreply.Job{State: l.Tab.State}}
 	l.MayRetry, l.MayCancel = r.mayRetry(p, state, l.DeadLetters), r.mayCancel(p, state)
+	if i := slices.IndexFunc(l.Rows, jobRow.Returned); i >= 0 {
+		l.MayRetry = r.mayRetry(p, l.Rows[i].job, l.DeadLetters)
+	}
 	return l, nil
 }
 
@@ -96,22 +104,35 @@ func (r *request) shownState(counts map[string]int64) string {
 }
 
 func (l *jobList) load(r *request, p subject) error {
-	l.Next = r.URL.Query().Get("cursor")
+	l.Next, l.Filter = r.URL.Query().Get("cursor"), r.URL.Query().Get("filter")
+	only, invalid := jobFilter(l.Filter)
+	if invalid != nil {
+		l.Next, l.Problem = "", invalid.Error()
+		return nil
+	}
 	for range maxJobPages {
-		page, next, err := r.xq().Jobs(string(p.Stream), string(p.Group), l.Tab.State, l.Next, maxShownJobs-len(l.Rows))
+		size := maxShownJobs - len(l.Rows)
+		if only != nil {
+			size = maxShownJobs // a page can then show up to twice as many
+		}
+		page, next, err := r.xq().Jobs(string(p.Stream), string(p.Group), l.Tab.State, l.Next, size)
 		if err != nil {
 			return err
 		}
-		for _, j := range page {
+		jobs, err := r.withFields(p, l.DeadLetters, page, only)
+		if err != nil {
+			return err
+		}
+		for _, j := range jobs {
 			when := timeOf(strconv.FormatInt(cmp.Or(j.Finished, j.Due), 10), r.now())
-			l.Rows = append(l.Rows, jobRow{job: job{j}, Age: ageOf(j.ID, r.now()), When: when})
+			l.Rows = append(l.Rows, jobRow{job{j.Job}, entryWith(j.Fields), ageOf(j.ID, r.now()), when})
 		}
 		l.Next = next
-		if next == "" || len(l.Rows) == maxShownJobs {
+		if next == "" || len(l.Rows) >= maxShownJobs {
 			break
 		}
 	}
-	return r.readFields(p, l.DeadLetters, l.Rows)
+	return nil
 }
 
 // ageOf formats the time since an entry was added. It returns "" if the ID is not a timestamp.
@@ -123,60 +144,39 @@ func ageOf(id string, now time.Time) string {
 	return display.Short(max(now.Sub(time.UnixMilli(ms)), 0).Seconds())
 }
 
-// readFields loads the fields of jobs from their entries, dead letters or schedules. It omits those that it cannot read.
-func (r *request) readFields(p subject, deadLetters display.Text, rows []jobRow) error {
-	if len(rows) > 0 && rows[0].State == xqreply.JobScheduled {
-		return r.readScheduledFields(p, rows)
+// withFields loads the fields of jobs that the user may read, and keeps the jobs that pass a filter, which may be nil.
+func (r *request) withFields(p subject, deadLetters display.Text, jobs []xqreply.Job, only *filter.Filter) (all []xq.FullJob, _ error) {
+	read := []any{"XRANGE", p.Stream, "-", "+"}
+	if len(jobs) > 0 && jobs[0].ID == "" {
+		read[0] = "XQ.SCHEDULED"
 	}
-	if !r.may("XRANGE", p.Stream, "-", "+") {
-		return nil
+	if only != nil || r.may(read...) {
+		return r.xq().Matching(r.queueOf(p, deadLetters), jobs, only)
 	}
-	own, err := r.pipeline(len(rows), func(i int) []any { return []any{"XRANGE", p.Stream, rows[i].ID, rows[i].ID} })
-	var dead []*jobRow
-	for i := range rows {
-		if found, _ := entriesOf(own[i]); len(found) > 0 {
-			rows[i].Entry = found[0]
-		} else if rows[i].DeadID != "" {
-			dead = append(dead, &rows[i])
-		}
+	for _, j := range jobs {
+		all = append(all, xq.FullJob{Job: j})
 	}
-	if err != nil || deadLetters == "" || !r.may("XRANGE", deadLetters, "-", "+") {
-		return err
-	}
-	letters, err := r.pipeline(len(dead), func(i int) []any { return []any{"XRANGE", deadLetters, dead[i].DeadID, dead[i].DeadID} })
-	for i, row := range dead {
-		if found, _ := letters[i].Slice(); len(found) > 0 {
-			l, _ := deadLetterRowOf(p, found[0], r.now())
-			row.Entry.Fields = l.Own.Fields
-		}
-	}
-	return err
+	return all, nil
 }
 
-// readScheduledFields is readFields for consecutive schedules.
-func (r *request) readScheduledFields(p subject, rows []jobRow) error {
-	if !r.may("XQ.SCHEDULED", p.Stream, "-", "+") {
-		return nil
+func (r *request) queueOf(p subject, deadLetters display.Text) xq.Queue {
+	q := xq.Queue{Stream: string(p.Stream), Group: string(p.Group)}
+	if deadLetters != "" && r.may("XRANGE", deadLetters, "-", "+") {
+		q.DeadLetters = string(deadLetters)
 	}
-	all, err := r.xq().Scheduled(string(p.Stream), strconv.FormatInt(rows[0].Due, 10), nameBefore(rows[0].Name), len(rows))
-	for _, s := range all {
-		if i := slices.IndexFunc(rows, func(row jobRow) bool { return row.Name == s.Name }); i >= 0 {
-			rows[i].Entry = entryOf([]any{"", s.Fields})
-		}
-	}
-	return err
+	return q
 }
 
-// nameBefore returns a text that sorts just before a name.
-func nameBefore(name string) string {
-	if name == "" {
-		return ""
+// jobFilter parses a text such as type=mail. It returns nil for an empty one.
+func jobFilter(text string) (*filter.Filter, error) {
+	name, pattern, ok := strings.Cut(text, "=")
+	switch {
+	case text == "":
+		return nil, nil
+	case !ok:
+		return nil, errors.New("enter a filter as field=pattern, such as type=mail")
 	}
-	start, last := name[:len(name)-1], name[len(name)-1]
-	if last == 0 {
-		return start
-	}
-	return start + string([]byte{last - 1}) + "\xff\xff\xff\xff"
+	return filter.New([]filter.Term{{Field: name, Pattern: pattern}})
 }
 
 // Class returns the CSS class of the tab's count.

@@ -15,6 +15,7 @@ type jobPage struct {
 	subject
 	job
 	Facts      []stat
+	Failures   []failure
 	Reports    []field // the consumer, the progress and the result
 	Fields     []field // empty if the job has no entry, dead letter or schedule
 	DeadLetter string  // the URL of the dead letter, if known
@@ -46,12 +47,27 @@ func loadJob(r *request) (string, any, error) {
 	if j.DeadID != "" && settings.DeadLetters() != "" {
 		page.DeadLetter = subjectOf(p.Database, settings.DeadLetters(), "").Entry(j.DeadID)
 	}
-	row := []jobRow{{job: j}}
 	if j.ID != "" || j.State == xqreply.JobScheduled {
-		err = r.readFields(p, settings.DeadLetters(), row)
+		full, err := r.withFields(p, settings.DeadLetters(), []xqreply.Job{j.Job}, nil)
+		if err != nil {
+			return "", nil, err
+		}
+		page.Fields, page.HasEntry, page.Failures = entryWith(full[0].Fields).Whole(), full[0].InStream, failuresOf(full[0].Failed, r.now())
 	}
-	page.Fields, page.HasEntry = row[0].Entry.Whole(), j.ID != "" && row[0].Entry.ID == j.ID
-	return "Job " + j.Ref().Short() + " of " + p.Stream.Short(), page, err
+	return "Job " + j.Ref().Short() + " of " + p.Stream.Short(), page, nil
+}
+
+// failure is a failed attempt of a job.
+type failure struct {
+	Ended           string
+	Consumer, Error display.Text
+}
+
+func failuresOf(attempts []xqreply.Attempt, now time.Time) (all []failure) {
+	for _, a := range attempts {
+		all = append(all, failure{timeOf(strconv.FormatInt(a.Ended, 10), now), display.Text(a.Consumer), messageOf(display.Text(a.Error))})
+	}
+	return all
 }
 
 // facts returns those of the job's numbers and times that apply.

@@ -61,3 +61,23 @@ func TestRetryAllRedrivesInTheOrderOfTheJobs(t *testing.T) {
 		t.Errorf("the stream has %q, want %q", got, want)
 	}
 }
+
+func TestFilterLimitsWhatIsListedRetriedAndCancelled(t *testing.T) {
+	c, r := failedJobs(t, 1, "FAIL")
+	c.Expect(t, `XADD s 2-1 type mail
+		XADD s 3-1 type sms
+		XADD s 4-1 type mail
+		XREADGROUP GROUP g ann STREAMS s >
+		XQ.NACK s g ann FAIL IDS 3 2-1 3-1 4-1 ERROR boom`)
+	page := r.Open(queuePath+"&state=retrying&filter=type%3Dmail", nil)
+	r.Says(page, "4-1", true)
+	r.Says(page, "3-1", false)
+	r.Shows(queuePath+"&filter=mail", "Invalid filter")
+	r.Shows("/job?key=s&group=g&id=2-1", "Failed attempts", "ann")
+	r.Submits("/job/retry?key=s&group=g", "all=retrying&filter=type%3Dsms", "Retried 1 job.")
+	const cancel = "all=retrying&filter=type%3Dmail"
+	r.Submits("/job/cancel?key=s&group=g", cancel, "Cancel 2 retrying jobs of s with type=mail?")
+	r.Submits("/job/cancel?key=s&group=g", cancel+"&yes=1&last=2-1", "Cancelled 1 job.")
+	c.Expect(t, "XQ.JOB s g 2-1 => cancelled\nXQ.JOB s g 4-1 => retrying\nXACK s g 1-1 3-1")
+	r.Submits("/group/remove?key=s&group=g", "", "would then run up to 2 finished jobs again")
+}

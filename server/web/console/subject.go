@@ -75,16 +75,21 @@ func (r *request) stream(p subject) (*overview.Stream, error) {
 
 // group loads the state of a group.
 func (r *request) group(p subject) (*overview.Group, error) {
+	_, g, err := r.streamWithGroup(p)
+	return g, err
+}
+
+func (r *request) streamWithGroup(p subject) (*overview.Stream, *overview.Group, error) {
 	s, err := r.completeStream(p)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for i := range s.Groups {
 		if s.Groups[i].Name == p.Group {
-			return &s.Groups[i], nil
+			return s, &s.Groups[i], nil
 		}
 	}
-	return nil, loopback.Refuse(http.StatusNotFound, "The stream "+p.Stream.String()+" has no consumer group "+p.Group.String()+".")
+	return nil, nil, loopback.Refuse(http.StatusNotFound, "The stream "+p.Stream.String()+" has no consumer group "+p.Group.String()+".")
 }
 
 // pageURL is the URL of the current page.

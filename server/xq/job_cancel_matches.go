@@ -1,0 +1,104 @@
+package xq
+
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/internal/xqreply"
+)
+
+// Cancellation is the unfinished jobs that passed a filter when it was planned.
+type Cancellation struct {
+	Queue
+	IDs       []string
+	Schedules map[string]int64 // the due times of one-off schedules, by name
+
+	only *filter.Filter
+}
+
+// Len returns the number of jobs.
+func (p *Cancellation) Len() int { return len(p.IDs) + len(p.Schedules) }
+
+// PlanCancellation lists the unfinished jobs that pass a filter. It omits recurring schedules.
+func (c Client) PlanCancellation(q Queue, only *filter.Filter) (p Cancellation, err error) {
+	p = Cancellation{Queue: q, only: only}
+	if p.Schedules, err = c.oneOffSchedules(q, only); err != nil {
+		return p, err
+	}
+	p.IDs, err = c.UnfinishedJobs(q, only)
+	return p, err
+}
+
+// UnfinishedJobs returns the IDs of the unfinished jobs in the stream that pass a filter.
+func (c Client) UnfinishedJobs(q Queue, only *filter.Filter) (ids []string, _ error) {
+	// In this order, the listing also finds a job that is delivered, fails or is retried meanwhile.
+	for _, state := range []string{xqreply.JobWaiting, xqreply.JobRunning, xqreply.JobRetrying, xqreply.JobRunning, xqreply.JobParked} {
+		err := c.EachJob(q, state, only, func(j FullJob) bool {
+			ids = append(ids, j.ID)
+			return true
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), nil
+}
+
+func (c Client) oneOffSchedules(q Queue, only *filter.Filter) (map[string]int64, error) {
+	due := map[string]int64{}
+	return due, c.EachJob(q, xqreply.JobScheduled, only, func(j FullJob) bool {
+		if !j.Recurs {
+			due[j.Name] = j.Due
+		}
+		return true
+	})
+}
+
+// CancelPlanned cancels the jobs of a plan that are still unfinished, and returns their number, also with an error.
+func (c Client) CancelPlanned(p Cancellation) (canceled int, err error) {
+	if len(p.Schedules) > 0 {
+		canceled, err = c.cancelSchedules(&p)
+	}
+	for batch := range slices.Chunk(p.IDs, retryBatch) {
+		if err != nil {
+			break
+		}
+		var aborted []string
+		aborted, err = c.abort(p.Stream, batch)
+		canceled += len(aborted)
+	}
+	return canceled, err
+}
+
+// cancelSchedules skips the schedules that were replaced since the plan. It adds the jobs of those that have become due to p.IDs.
+func (c Client) cancelSchedules(p *Cancellation) (canceled int, _ error) {
+	current, err := c.oneOffSchedules(p.Queue, p.only)
+	if err != nil {
+		return 0, err
+	}
+	for name, due := range p.Schedules {
+		if now, listed := current[name]; listed && now == due {
+			removed, err := c.Cancel(p.Stream, name)
+			if err != nil {
+				return canceled, err
+			}
+			if removed > 0 {
+				canceled++
+				continue
+			}
+		}
+		j, err := c.NamedJob(p.Stream, p.Group, name)
+		var added []FullJob
+		if err == nil && j.ID != "" {
+			added, err = c.Matching(p.Queue, []xqreply.Job{j}, p.only)
+		}
+		if err != nil {
+			return canceled, err
+		}
+		if len(added) > 0 {
+			p.IDs = append(p.IDs, j.ID)
+		}
+	}
+	return canceled, nil
+}
