@@ -62,7 +62,7 @@ type settings struct {
 	Telemetry         bool   `json:"telemetry,omitempty"`
 	Typed             bool   `json:"typed,omitempty"`
 	Parses            bool   `json:"parses,omitempty"` // with Typed, a package runs a plain Worker that parses the jobs
-	Filter            string `json:"filter,omitempty"` // a pattern for the field customer, "keep" or "unset"
+	Filter            string `json:"filter,omitempty"` // a pattern for the field customer, or "unset"
 	Reports           bool   `json:"-"`                // millrace consume reports progress and results, as the packages always do
 }
 

@@ -101,7 +101,6 @@ func workInGo(b *millrace.Broker, s settings) error {
 	}
 	switch s.Filter {
 	case "":
-	case "keep":
 		c.Rules.KeepFilter = true
 	case "unset":
 		c.Rules.Unset = []string{"FILTER"}

@@ -10,7 +10,7 @@ import (
 
 // groupScenarios check how a worker joins its group.
 var groupScenarios = []scenario{
-	{name: "filter must be named", run: namedFilter, packagesOnly: true},
+	{name: "filter is kept, replaced or removed", run: namedFilter, packagesOnly: true},
 	{name: "deleted group is reported", run: deletedGroup, packagesOnly: true},
 	{name: "consumer is named after its host and process", run: consumerName},
 }
@@ -23,12 +23,7 @@ func namedFilter(q *queue) {
 		w.stop()
 	}
 	q.withGroup("FILTER", "customer", "a").add("a1", "ok")
-	q.start().awaitExit(1)
-	if !strings.Contains(q.output(), "FILTER") || !strings.Contains(q.groupSettings(), "FILTER customer a") {
-		q.t.Errorf("the error does not name the filter, or the group has lost it: %s", q.groupSettings())
-	}
-	q.wantEvents("")
-	run("keep", "a1")
+	run("", "a1")
 	if got := q.groupSettings(); !strings.Contains(got, "FILTER customer a") {
 		q.t.Errorf("the filter is not kept: %s", got)
 	}

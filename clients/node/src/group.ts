@@ -119,10 +119,6 @@ export class Group {
       throw new Error(`${group} is in use as a plain consumer group; ` +
         'set the option ackWait to turn it into a work queue, or choose another group')
     }
-    if (this.#named.filter === undefined && settings.has('FILTER')) {
-      throw new Error(`${group} has a FILTER, which skips jobs; ` +
-        "set the option filter to its patterns, to 'keep', or to {} to remove it")
-    }
     const defaults = {
       ackWait: settings.has('ACKWAIT') ? undefined : DEFAULT_ACK_WAIT,
       consumerIdle: this.#created && !settings.has('CONSUMERIDLE') ? DEFAULT_CONSUMER_IDLE : undefined,

@@ -18,10 +18,10 @@ export interface GroupSettings {
   /** The retry delay in milliseconds, which doubles from `first` up to `longest`. */
   backoff?: [first: number, longest: number]
   /**
-   * Delivers only the jobs whose fields each match one of their patterns. If the group has a filter,
-   * a worker needs this option: patterns replace that filter, `{}` removes it, and `'keep'` keeps it.
+   * Delivers only the jobs whose fields each match one of their patterns. The patterns replace
+   * the group's filter, and `{}` removes it.
    */
-  filter?: Record<string, string | string[]> | 'keep'
+  filter?: Record<string, string | string[]>
   /** Runs jobs with the same value in this field one at a time, in order. */
   orderBy?: string
   /** Lets one read return this many jobs of an `orderBy` value. */
@@ -119,7 +119,7 @@ export function groupWords(named: GroupSettings, currentDeadLetter: string | Buf
   } else if (exclusive === false) {
     unset.push('EXCLUSIVE')
   }
-  if (filter !== undefined && filter !== 'keep') {
+  if (filter !== undefined) {
     words.push(...filterWords(filter))
     unset.push(...Object.keys(filter).length === 0 ? ['FILTER'] : [])
   }
@@ -128,7 +128,7 @@ export function groupWords(named: GroupSettings, currentDeadLetter: string | Buf
 
 function filterWords(filter: Record<string, string | string[]>): string[] {
   const isRecord = Object.prototype.toString.call(filter) === '[object Object]'
-  check(isRecord, 'filter', "an object with the patterns of each field, or 'keep'", filter)
+  check(isRecord, 'filter', 'an object with the patterns of each field', filter)
   return Object.entries(filter).flatMap(([name, value]) => {
     const patterns = [value].flat()
     check(patterns.length > 0, `the filter of ${name}`, 'at least one pattern', value)

@@ -34,7 +34,7 @@ export class TypedWorker extends Worker {
     const attempts = Math.max(...Array.from(policies.values(), policy => policy.maxAttempts))
     const group = new TypedGroup(name, attempts, checkFlag('prioritized', prioritized) ?? false)
     const typed = { group, policyOf: (job: Job) => policyOf(job, policies) }
-    const all = { ...shared, concurrency, filter: 'keep' as const, [TYPED]: typed }
+    const all = { ...shared, concurrency, [TYPED]: typed }
     super(name, () => {}, all)
   }
 }

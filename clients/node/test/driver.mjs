@@ -114,7 +114,7 @@ function newWorker(settings) {
     maxAttempts, orderBy, batch, exclusive, priorityBy, fairBy,
     timeout: settings.timeoutMs,
     backoff: settings.backoffMs,
-    filter: filter && ({ keep: 'keep', unset: {} }[filter] ?? { customer: filter }),
+    filter: filter && (filter === 'unset' ? {} : { customer: filter }),
   })
 }
 

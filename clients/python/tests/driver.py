@@ -204,7 +204,7 @@ def new_worker(options: dict[str, Any], connected: dict[str, Any]) -> millrace.W
         timeout=seconds(options.get("timeoutMs")),
         priority_by=options.get("priorityBy"),
         fair_by=options.get("fairBy"),
-        filter=filter and {"keep": "keep", "unset": {}}.get(filter, {"customer": filter}),
+        filter=filter and {"unset": {}}.get(filter, {"customer": filter}),
     )
 
 

@@ -148,11 +148,6 @@ class Group:
         is_queue = b"ACKWAIT" in info.settings
         if not is_queue and info.used and "ack_wait" not in self._settings.named:
             raise ValueError(f"{group} is not a work queue: pass ack_wait")
-        if b"FILTER" in info.settings and "filter" not in self._settings.named:
-            raise ValueError(
-                f"{group} has a FILTER, which skips jobs; "
-                "set the option filter to its patterns, to 'keep', or to {} to remove it"
-            )
         defaults: dict[str, object] = {}
         if not is_queue:
             defaults["ack_wait"] = DEFAULT_ACK_WAIT_MS / 1000

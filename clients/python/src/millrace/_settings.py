@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
-from typing import Any, Literal
+from typing import Any
 
 from ._job import MAX_DELAY_MS, Duration, check, check_count, check_flag, check_name, milliseconds
 from ._resp import Command
@@ -13,7 +13,7 @@ DEFAULT_CONSUMER_IDLE = 3600
 SORTS = (b"ORDERBY", b"PRIORITYBY", b"FAIRBY")
 """The settings that sort a group's jobs. It can have one of them."""
 
-Filter = Mapping[str, str | Sequence[str]] | Literal["keep"]
+Filter = Mapping[str, str | Sequence[str]]
 """The patterns of each field, which replace the group's filter. An empty mapping removes it."""
 
 
@@ -59,11 +59,9 @@ def _rate(name: str, value: tuple[int, Duration]) -> list[int]:
     return [check_count(name, value[0]), milliseconds(name, value[1])]
 
 
-def _filter(name: str, value: Filter) -> list[str] | bool | None:
-    if value == "keep":
-        return None
+def _filter(name: str, value: Filter) -> list[str] | bool:
     if not isinstance(value, Mapping):
-        raise ValueError(f"{name} must be a mapping with the patterns of each field, or 'keep', not {value!r}")
+        raise ValueError(f"{name} must be a mapping with the patterns of each field, not {value!r}")
     words = []
     for field, patterns in value.items():
         check(isinstance(patterns, Sequence) and len(patterns) > 0, name, "at least one pattern for a field", value)

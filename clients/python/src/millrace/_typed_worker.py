@@ -50,7 +50,7 @@ class TypedWorker(BaseWorker):
             name,
             "workers",
             partial(_policy_of, policies),
-            Settings(retention, ack_wait=ack_wait, history=history, rate=rate, per_shard=per_shard, filter="keep"),
+            Settings(retention, ack_wait=ack_wait, history=history, rate=rate, per_shard=per_shard),
             Address(url, sentinel),
             typed=TypedGroup(name, attempts, check_flag("prioritized", prioritized)),
             keeps_results=True,
