@@ -16,14 +16,23 @@ import (
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
-// Compares a route that has a condition and a new value with the minimal copy loop: XREADGROUP, a pipelined XADD per entry, one XACK.
-// Both run on the same server, one after the other.
+// Compares a route, which is plain or has a condition and a new value, with the minimal copy loop: XREADGROUP, a pipelined XADD per entry,
+// one XACK. Both run on the same server, one after the other.
 func BenchmarkBridge(b *testing.B) {
+	const plain = `to: {connection: shop, topic: '"large"'}`
+	b.Run("route=plain/fsync=always", func(b *testing.B) { benchmarkRoute(b, plain, "always") })
+	b.Run("route=plain/fsync=no", func(b *testing.B) { benchmarkRoute(b, plain, "no") })
+	b.Run("route=transform/fsync=no", func(b *testing.B) {
+		benchmarkRoute(b, `if: json.total > 10, to: {connection: shop, topic: '"large"', value: '{"id": json.id, "cents": json.total * 100}'}`, "no")
+	})
+}
+
+func benchmarkRoute(b *testing.B, route, fsync string) {
 	n := max(b.N, 100_000)
 	if testing.Short() {
 		n = 2000
 	}
-	url := "redis://" + node.Standalone(b, "--fsync", "no")
+	url := "redis://" + node.Standalone(b, "--fsync", fsync)
 	broker, err := millrace.Open(url)
 	must.OK(b, err)
 	defer broker.Close()
@@ -41,7 +50,7 @@ func BenchmarkBridge(b *testing.B) {
 
 	all, err := routes.Read("routes.yaml", []byte(`
 connections: {shop: "`+url+`"}
-routes: [{name: r, from: {connection: shop, topics: [orders]}, if: json.total > 10, to: {connection: shop, topic: '"large"', value: '{"id": json.id, "cents": json.total * 100}'}}]
+routes: [{name: r, from: {connection: shop, topics: [orders]}, `+route+`}]
 `), nil)
 	must.OK(b, err)
 	ctx, stop := context.WithCancel(b.Context())
