@@ -102,8 +102,8 @@ func TestFindings(t *testing.T) {
 	type shop = *overview.Report
 	none := func(shop) {}
 	tested := map[overview.Kind]bool{"future-ids": true, "link-slow": true, "job-runs-long": true} // these are healthy, and have tests of their own
-	tested["compaction-filtered"] = true                                    // see TestFilterOnACompactedStreamIsNamedButHealthy
-	tested["snapshots-replaced"] = true                                     // see TestReplacedSnapshotsAreReportedForAnHour
+	tested["compaction-filtered"] = true                                                           // see TestFilterOnACompactedStreamIsNamedButHealthy
+	tested["snapshots-replaced"] = true                                                            // see TestReplacedSnapshotsAreReportedForAnHour
 	for _, row := range []struct {
 		kind   overview.Kind
 		says   string
@@ -454,7 +454,9 @@ func TestHealthReportsMigrationsAndStandbyLag(t *testing.T) {
 }
 
 func TestLongJobIsNamedAndNeedsNoMoreConsumers(t *testing.T) {
-	r := newShop(func(r *overview.Report) { r.Streams[0].Groups[0].LongRun = stats.LongRun{ID: "1-0", Consumer: "ann", Seconds: 7200} })
+	r := newShop(func(r *overview.Report) {
+		r.Streams[0].Groups[0].LongRun = stats.LongRun{ID: "1-0", Consumer: "ann", Seconds: 7200}
+	})
 	const says = "has been running job 1-0 at ann for 2 hours. If it hangs"
 	if text := findingsText(r); !strings.Contains(text, says) || !strings.Contains(r.Sentence, "Healthy") {
 		t.Errorf("%q is not in %q, under %q", says, text, r.Sentence)
