@@ -78,7 +78,7 @@ func (p *Partition) Queue(reqs []*Request) {
 		p.queue.put(reqs)
 	case p.Rounds != nil && reqs[0].logged():
 		p.queue.put(reqs)
-		p.round.Join(countAll(reqs))
+		p.round.Join(Count(reqs))
 	default:
 		p.queue.add(reqs)
 	}

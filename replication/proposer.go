@@ -305,7 +305,7 @@ func (p *proposer) forward(leader, pass uint64) bool {
 		return false
 	}
 	own := p.nextBatch()
-	p.forwarded.Add(uint64(countAll(own.reqs)))
+	p.forwarded.Add(uint64(Count(own.reqs)))
 	p.outbox.add(own, time.Now())
 	p.buf = p.outbox.unsent(p.buf, pass, time.Now().Add(-p.giveUp), send)
 	if cap(p.buf) > 4*maxEntryBytes {

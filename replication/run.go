@@ -42,8 +42,11 @@ func (n *Run) Add(r *Request) {
 // Len returns the number of commands.
 func (n *Run) Len() int { return len(n.ops) }
 
-// Size returns the memory that the run keeps, in bytes.
-func (n *Run) Size() int { return cap(n.records) + 16*cap(n.ops) }
+// Size returns the size of the commands in the log.
+func (n *Run) Size() int { return len(n.records) }
+
+// Memory returns the bytes that the run keeps.
+func (n *Run) Memory() int { return cap(n.records) + 16*cap(n.ops) }
 
 // Reset empties the run, and keeps its memory.
 func (n *Run) Reset() { n.records, n.ops = n.records[:0], n.ops[:0] }
@@ -88,7 +91,8 @@ func (r *Request) count() int {
 	return r.Run.Len()
 }
 
-func countAll(reqs []*Request) (n int) {
+// Count returns the number of some requests, in which a run counts as its commands.
+func Count(reqs []*Request) (n int) {
 	for _, r := range reqs {
 		n += r.count()
 	}

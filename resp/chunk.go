@@ -187,7 +187,7 @@ const (
 // recycle returns a reply slot to the pool after its request has been answered.
 func (p *pool) recycle(sl *slot) {
 	p.release(&sl.mem)
-	if r := sl.run; r != nil && len(p.runs) < p.maxChunks && cap(r.replies) <= maxScratch {
+	if r := sl.run; r != nil && len(p.runs) < p.maxChunks {
 		r.reset()
 		p.runs = append(p.runs, r)
 	}

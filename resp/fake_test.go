@@ -195,6 +195,7 @@ type fakeRouter struct {
 	full     bool
 	accepts  bool // Route accepts sequences, which the test must then answer
 	holding  bool // requests are kept instead of answered
+	note     []byte // Route adds it to each request
 	held     []*replication.Request
 	waiting  []*replication.Request
 	cancels  int
@@ -295,6 +296,9 @@ func answer(name string, q *replication.Request) []byte {
 func (r *fakeRouter) Route(q *replication.Request) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.note != nil {
+		q.Note = r.note
+	}
 	if q.Sequence && !r.accepts {
 		return errSyntax{} // the session then submits each command by itself
 	}

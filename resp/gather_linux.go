@@ -17,8 +17,8 @@ const (
 // they were submitted individually, the first few would start an fsync that the others have to wait for.
 func (l *loop) gather(reqs []*replication.Request) {
 	l.reqs = append(l.reqs, reqs...)
-	l.lockstep.gathered += len(reqs)
-	if len(l.reqs) >= maxGathered || l.received >= maxGatheredBytes {
+	l.lockstep.gathered += replication.Count(reqs)
+	if l.lockstep.gathered >= maxGathered || l.received >= maxGatheredBytes {
 		l.submitGathered()
 		l.received, l.alone = 0, false
 		l.lockstep.submitted(false, 0)

@@ -45,7 +45,7 @@ func (sl *slot) mayJoin() bool {
 		return false
 	}
 	waitsForMore := r.Holds || r.Load != nil || r.FollowsLoads || r.Plan != nil
-	return !waitsForMore && r.To == replication.Replier(sl) && sl.size <= maxRunCommand && !sl.silent && sl.tracker == nil && sl.filter == 0
+	return !waitsForMore && r.To == replication.Replier(sl) && sl.size+len(r.Note) <= maxRunCommand && !sl.silent && sl.tracker == nil && sl.filter == 0
 }
 
 // joinRun adds the newest request to the one before it, if both can be part of a run. It then recycles the slot.
@@ -75,7 +75,8 @@ func (s *Session) joinRun(sl *slot) bool {
 func (s *Session) continues(last, sl *slot) bool {
 	a, b := &last.req, &sl.req
 	sameWay := a.RouteState == b.RouteState && a.CatalogVersion == b.CatalogVersion
-	return sameWay && last.size < maxRunBytes && s.runsPaused == 0 && !s.Subscribed() && !s.server.Monitored()
+	isFull := last.run != nil && last.run.Size() >= maxRunBytes
+	return sameWay && !isFull && s.runsPaused == 0 && !s.Subscribed() && !s.server.Monitored()
 }
 
 // beginRun turns a slot's request into a run of one command.
@@ -126,13 +127,16 @@ func (r *run) answer(o replication.Outcome, reply []byte) {
 		s.server.errors.count(reply)
 	}
 	c.stored = !failed && !commands.IsNull(reply)
-	r.replies, r.largest = append(r.replies, reply...), max(r.largest, len(reply))
-	if len(r.replies) > maxRunBytes {
-		s.mu.Lock()
-		s.replies.keep(r.slot, r.replies)
-		s.mu.Unlock()
-		r.replies = r.replies[:0]
+	r.largest = max(r.largest, len(reply))
+	if len(r.replies)+len(reply) <= maxRunBytes {
+		r.replies = append(r.replies, reply...)
+		return
 	}
+	s.mu.Lock()
+	s.replies.keep(r.slot, r.replies)
+	s.replies.keep(r.slot, reply)
+	s.mu.Unlock()
+	r.replies = r.replies[:0]
 }
 
 // divideLocked moves the commands without a reply to slots of their own, which follow that of the run.
@@ -194,7 +198,7 @@ func (r *run) Fill(o replication.Outcome, reply []byte) {
 }
 
 // memory returns the bytes that a run keeps for reuse.
-func (r *run) memory() int { return r.Size() + cap(r.replies) + 16*cap(r.commands) }
+func (r *run) memory() int { return r.Memory() + cap(r.replies) + 16*cap(r.commands) }
 
 func (r *run) reset() {
 	r.Reset()

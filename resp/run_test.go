@@ -101,6 +101,14 @@ func TestRepliesOfARunCountTowardTheOutputLimit(t *testing.T) {
 	}
 }
 
+func TestLargeNoteKeepsACommandOutOfARun(t *testing.T) {
+	f := start(t, resp.Options{}, "")
+	f.router.set(func() { f.router.holding, f.router.note = true, make([]byte, 3000) })
+	s := scripted{f.dial(), f}
+	s.send("%s", strings.Repeat(command("del", "a"), 2))
+	s.run(s.submitted("del a; del a")...)
+}
+
 func TestCommandsOfARunCountAsUnfinished(t *testing.T) {
 	f := start(t, resp.Options{MaxUnfinished: 2}, "")
 	f.router.set(func() { f.router.holding = true })
