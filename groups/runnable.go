@@ -17,8 +17,13 @@ func Runnable(g *Group, s *streams.Stream, now, lag int64) int64 {
 		return inFlight
 	}
 	ready := min(g.BacklogAt(now, lag)-inFlight, g.Room(), g.subs.deliverable(now, lag))
-	if obstacle := ObstacleOf(g, s, now); obstacle == ByBackoff || obstacle == ByInFlight {
+	switch ObstacleOf(g, s, now) {
+	case ByInFlight:
 		ready = 0
+	case ByBackoff:
+		if delayed, _ := g.rules.firstUnowned(); !g.rules.overtakes(delayed.ID) {
+			ready = 0
+		}
 	}
 	n := inFlight + min(ready, g.rules.Allowance(now))
 	if ready > 0 || (g.subs != nil && g.subs.throttled > 0) {

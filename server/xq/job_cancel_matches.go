@@ -78,7 +78,11 @@ func (c Client) cancelSchedules(p *Cancellation) (canceled int, _ error) {
 		return 0, err
 	}
 	for name, due := range p.Schedules {
-		if now, listed := current[name]; listed && now == due {
+		now, listed := current[name]
+		if listed && now != due {
+			continue
+		}
+		if listed {
 			removed, err := c.Cancel(p.Stream, name)
 			if err != nil {
 				return canceled, err
@@ -90,7 +94,7 @@ func (c Client) cancelSchedules(p *Cancellation) (canceled int, _ error) {
 		}
 		j, err := c.NamedJob(p.Stream, p.Group, name)
 		var added []FullJob
-		if err == nil && j.ID != "" {
+		if err == nil && j.ID != "" && idOf(j).Ms >= uint64(max(due, 0)) { // an earlier job is from another schedule
 			added, err = c.Matching(p.Queue, []xqreply.Job{j}, p.only)
 		}
 		if err != nil {

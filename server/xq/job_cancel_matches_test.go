@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/testing/goredis"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/xq"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -21,6 +22,7 @@ func TestCancellationAffectsOnlyThePlannedJobs(t *testing.T) {
 		XADD q 1-1 type mail
 		XQ.SCHEDULE q stays IN 900000 * type mail
 		XQ.SCHEDULE q recurs IN 900000 * type mail
+		XQ.SCHEDULE q fires IN 900000 * type mail
 		XQ.SCHEDULE q moves IN 900000 * type mail`)
 	only, err := filter.New([]filter.Term{{Field: "type", Pattern: "mail"}})
 	must.OK(t, err)
@@ -30,9 +32,11 @@ func TestCancellationAffectsOnlyThePlannedJobs(t *testing.T) {
 	c.Expect(t, `XADD q 2-1 type mail
 		XQ.SCHEDULE q later IN 900000 * type mail
 		XQ.SCHEDULE q recurs IN 3600000 EVERY 900000 * type mail
+		XQ.SCHEDULE q fires IN 0 * type mail
 		XQ.SCHEDULE q moves IN 1800000 * type mail`)
-	if canceled, err := client.CancelPlanned(plan); canceled != 2 || plan.Len() != 4 || err != nil {
-		t.Errorf("canceled %d of %d jobs, %v; want 2 of 4", canceled, plan.Len(), err)
+	waittest.Until(t, "the replacement is due", func() bool { return c.Must(t, "XLEN q") == int64(3) })
+	if canceled, err := client.CancelPlanned(plan); canceled != 2 || plan.Len() != 5 || err != nil {
+		t.Errorf("canceled %d of %d jobs, %v; want 2 of 5", canceled, plan.Len(), err)
 	}
-	c.Expect(t, "XQ.JOBS q g => scheduled 3 waiting 1")
+	c.Expect(t, "XQ.JOBS q g => scheduled 3 waiting 2")
 }

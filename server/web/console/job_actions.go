@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/url"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -67,8 +68,8 @@ func describeJobs(refs []string) string {
 
 const cancelNote = "This deletes the entry or schedule for all consumer groups, and cannot be undone. A worker that has a job is notified at its next heartbeat."
 
-// cancelMatches cancels the jobs in a state that pass a filter. The question carries the highest ID
-// that it has counted, so that later jobs stay.
+// cancelMatches cancels the jobs in a state that pass a filter. The question carries its count and
+// highest ID, so that later jobs stay, and so that it is repeated if more jobs have entered the state.
 func cancelMatches(r *request, p subject, state string) (string, error) {
 	only, err := jobFilter(r.PostFormValue("filter"))
 	if err != nil || only == nil || state == xqreply.JobScheduled {
@@ -86,8 +87,10 @@ func cancelMatches(r *request, p subject, state string) (string, error) {
 		return "", cmp.Or(err, errors.New("no "+state+" job matches the filter"))
 	}
 	count := display.Count(plan.Len(), state+" job", state+" jobs")
-	if !confirmed || r.PostFormValue(yes) == "" {
+	if counted, _ := strconv.Atoi(r.PostFormValue("count")); !confirmed || r.PostFormValue(yes) == "" || plan.Len() > counted {
 		r.PostForm.Set("last", last.String())
+		r.PostForm.Set("count", strconv.Itoa(plan.Len()))
+		r.PostForm.Del(yes)
 		return "", &question{"Cancel " + count + " of " + p.Stream.String() + " with " + display.Text(r.PostFormValue("filter")).String() + "?", "Cancel " + count, cancelNote}
 	}
 	cancelled, err := r.xq().CancelPlanned(plan)

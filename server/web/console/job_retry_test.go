@@ -77,7 +77,8 @@ func TestFilterLimitsWhatIsListedRetriedAndCancelled(t *testing.T) {
 	r.Submits("/job/retry?key=s&group=g", "all=retrying&filter=type%3Dsms", "Retried 1 job.")
 	const cancel = "all=retrying&filter=type%3Dmail"
 	r.Submits("/job/cancel?key=s&group=g", cancel, "Cancel 2 retrying jobs of s with type=mail?")
-	r.Submits("/job/cancel?key=s&group=g", cancel+"&yes=1&last=2-1", "Cancelled 1 job.")
+	r.Submits("/job/cancel?key=s&group=g", cancel+"&yes=1&last=4-1&count=1", "Cancel 2 retrying jobs")
+	r.Submits("/job/cancel?key=s&group=g", cancel+"&yes=1&last=2-1&count=1", "Cancelled 1 job.")
 	c.Expect(t, "XQ.JOB s g 2-1 => cancelled\nXQ.JOB s g 4-1 => retrying\nXACK s g 1-1 3-1")
 	r.Submits("/group/remove?key=s&group=g", "", "would then run up to 2 finished jobs again")
 }
