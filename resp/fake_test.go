@@ -193,8 +193,8 @@ type fakeRouter struct {
 	busy     bool // ReadNow accepts nothing
 	onTheWay bool // what Busy returns
 	full     bool
-	accepts  bool // Route accepts sequences, which the test must then answer
-	holding  bool // requests are kept instead of answered
+	accepts  bool   // Route accepts sequences, which the test must then answer
+	holding  bool   // requests are kept instead of answered
 	note     []byte // Route adds it to each request
 	held     []*replication.Request
 	waiting  []*replication.Request

@@ -3,6 +3,7 @@
 package resp
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -33,7 +34,7 @@ func (b *batches) expect(t *testing.T, when string, want ...int) {
 	}
 }
 
-func requests(n int) []*replication.Request { return make([]*replication.Request, n) }
+func requests(n int) []*replication.Request { return slices.Repeat([]*replication.Request{{}}, n) }
 
 func TestRequestsAreHandedOverTogether(t *testing.T) {
 	r := &batches{}
