@@ -42,7 +42,11 @@ func (s *session) retry(f *flight, class Class, err error) {
 	}
 	f.failures++
 	f.cause = err
-	s.Logger.Log(s.base, s.RetryLevel.Level(), "attempt failed; retrying", f.logArgs("attempt", failed, "err", err)...)
+	text := "attempt failed; retrying"
+	if class != Failed {
+		text = "retrying without using an attempt"
+	}
+	s.Logger.Log(s.base, s.RetryLevel.Level(), text, f.logArgs("attempt", failed, "err", err)...)
 
 	policy := f.policy.Retry
 	delay, requested := requestedDelay(err)

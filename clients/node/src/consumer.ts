@@ -93,7 +93,9 @@ export class Consumer {
       await this.#recoverLostReply()
       const { stream, name, ackWait } = this.#group
       // In a work queue, CLAIM only adds the delivery counts to the reply.
-      const options = ['COUNT', count, 'MAXSIZE', MAX_READ_SIZE, 'BLOCK', BLOCK, 'CLAIM', ackWait].map(String)
+      // The longest-blocked reader gets a job. With a fixed timeout, that can always be a worker that must return it.
+      const block = Math.ceil(BLOCK * (1 - Math.random() / 2))
+      const options = ['COUNT', count, 'MAXSIZE', MAX_READ_SIZE, 'BLOCK', block, 'CLAIM', ackWait].map(String)
       const command = ['XREADGROUP', 'GROUP', name, this.name, ...options, 'STREAMS', stream, '>']
       try {
         const reply = await this.#reads.send<[Buffer, Entry[]][] | null>(command)

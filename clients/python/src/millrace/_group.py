@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import os
+import random
 import re
 import socket
 import uuid
@@ -20,6 +21,7 @@ from ._settings import DEFAULT_CONSUMER_IDLE, Settings
 from ._typed_group import TypedGroup
 
 log = logging.getLogger("millrace")
+_random = random.SystemRandom()  # forked workers would share any other generator's state
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
@@ -198,7 +200,9 @@ class Group:
 
     async def read(self, count: int) -> list[Job]:
         # In a work queue, CLAIM only adds the delivery counts to the reply.
-        options: Command = ["COUNT", count, "MAXSIZE", MAX_READ_BYTES, "BLOCK", BLOCK_MS, "CLAIM", DEFAULT_ACK_WAIT_MS]
+        # The longest-blocked reader gets a job. With a fixed timeout, that can always be a worker that must return it.
+        block = BLOCK_MS - _random.randrange(BLOCK_MS // 2)
+        options: Command = ["COUNT", count, "MAXSIZE", MAX_READ_BYTES, "BLOCK", block, "CLAIM", DEFAULT_ACK_WAIT_MS]
         reply = await self._reads.call(
             ["XREADGROUP", "GROUP", self._name, self._consumer, *options, "STREAMS", self._stream, ">"]
         )
