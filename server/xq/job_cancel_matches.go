@@ -60,6 +60,8 @@ func (c Client) CancelPlanned(p Cancellation) (canceled int, err error) {
 	if len(p.Schedules) > 0 {
 		canceled, err = c.cancelSchedules(&p)
 	}
+	// Newest first: canceling a job releases the next one with its ORDERBY value, which could then run.
+	slices.SortFunc(p.IDs, func(a, b string) int { return idOf(xqreply.Job{ID: b}).Compare(idOf(xqreply.Job{ID: a})) })
 	for batch := range slices.Chunk(p.IDs, retryBatch) {
 		if err != nil {
 			break

@@ -1,6 +1,7 @@
 package xq_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -39,4 +40,16 @@ func TestCancellationAffectsOnlyThePlannedJobs(t *testing.T) {
 		t.Errorf("canceled %d of %d jobs, %v; want 2 of 5", canceled, plan.Len(), err)
 	}
 	c.Expect(t, "XQ.JOBS q g => scheduled 3 waiting 2")
+}
+
+func TestCancellationBeginsWithTheNewestJob(t *testing.T) {
+	var got string
+	client := xq.Client{Do: func(args ...any) *redis.Cmd {
+		got += fmt.Sprint(args)
+		return redis.NewCmdResult([]any{}, nil)
+	}}
+	_, err := client.CancelPlanned(xq.Cancellation{Queue: xq.Queue{Stream: "q"}, IDs: []string{"1-10", "1-9", "2-0"}})
+	if want := "[XQ.ABORT q 2-0 1-10 1-9]"; got != want || err != nil {
+		t.Errorf("sent %s, %v; want %s", got, err, want)
+	}
 }

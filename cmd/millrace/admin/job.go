@@ -268,6 +268,8 @@ func (a *Admin) RetryAllJobs(ctx context.Context, stream, group string, only *fi
 	switch {
 	case err != nil:
 		return Done{}, fmt.Errorf("stopped after retrying %s: %w", count, err)
+	case len(jobs) == 0:
+		return done(0, "Retried 0 jobs. For dead jobs, use millrace dlq redrive."), nil
 	case retried < len(jobs):
 		skipped := display.Count(len(jobs)-retried, "job that is", "jobs that are")
 		return done(retried, "Retried %s. Skipped %s no longer parked or retrying, or replaced by a later entry.", count, skipped), nil
