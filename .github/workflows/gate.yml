@@ -22,7 +22,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: golang:1.26-bookworm # Debian 12 has Redis 7.0, which the tests compare with
+      image: golang:1.27-bookworm # Debian 12 has Redis 7.0, which the tests compare with
       options: --init --shm-size 1g
       env: # the checkout belongs to another user than the container's
         GIT_CONFIG_COUNT: 1

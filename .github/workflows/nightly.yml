@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     container:
-      image: golang:1.26-bookworm # the trials name packages of Debian 12
+      image: golang:1.27-bookworm # the trials name packages of Debian 12
       options: --init --shm-size 1g --privileged # some trials create namespaces and containers
       env: # the checkout belongs to another user than the container's
         GIT_CONFIG_COUNT: 1

@@ -25,14 +25,14 @@ const belowFloor = "it appeared only at a feature level at which no node serves 
 var corrected = map[string]string{
 	`setting stream-idmp-maxsize: flag --stream-idmp-maxsize, variable MILLRACE_STREAM_IDMP_MAXSIZE, key stream-idmp-maxsize, default "100"`: "a repeated XADD added an entry again long before stream-idmp-duration was over",
 	`setting redirect-scan: flag --redirect-scan, variable MILLRACE_REDIRECT_SCAN, key redirect-scan, default "cluster"`:                     "cluster clients counted and scanned each key once for each master",
-	"command millrace|nodes: arity 2, admin, noscript":         "a node that waits for a majority refused it, with flags that say so",
-	"json of millrace cluster status, : bool":                  "an unexported field, which the JSON never had",
-	"json of millrace top, nodes.move.: object":                "an embedded struct, whose fields the JSON has directly in nodes.move",
-	"json of millrace top, group_warnings.trims_unique: text":  "it was present only while retention could delete the open jobs of a group",
-	"json of millrace top, group_warnings.needs_upgrade: bool": belowFloor,
-	"log code node-level-too-low":                              belowFloor,
-	"log code pack-level-too-low":                              belowFloor,
-	"log code queue-level-too-low":                             belowFloor,
+	"command millrace|nodes: arity 2, admin, noscript":                                                                                       "a node that waits for a majority refused it, with flags that say so",
+	"json of millrace cluster status, : bool":                                                                                                "an unexported field, which the JSON never had",
+	"json of millrace top, nodes.move.: object":                                                                                              "an embedded struct, whose fields the JSON has directly in nodes.move",
+	"json of millrace top, group_warnings.trims_unique: text":                                                                                "it was present only while retention could delete the open jobs of a group",
+	"json of millrace top, group_warnings.needs_upgrade: bool":                                                                               belowFloor,
+	"log code node-level-too-low":                                                                                                            belowFloor,
+	"log code pack-level-too-low":                                                                                                            belowFloor,
+	"log code queue-level-too-low":                                                                                                           belowFloor,
 }
 
 // A program that works with a released version works with every later one. If a line in the list is removed or changed, some program,

@@ -1,5 +1,5 @@
 # docker build -t millrace -f deploy/image/Dockerfile .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN deploy/image/root /image && mkdir /data

@@ -79,7 +79,7 @@ func buildWithGoRedis(t *testing.T, version string) (program string) {
 	}
 	source := must.Get(os.ReadFile("testdata/goredis/main.go"))(t)
 	must.OK(t, os.WriteFile(filepath.Join(dir, "main.go"), bytes.ReplaceAll(source, []byte(v9), []byte(library)), 0o600))
-	must.OK(t, os.WriteFile(filepath.Join(dir, "go.mod"), fmt.Appendf(nil, "module calls\ngo 1.26\nrequire %s v%s\n", library, version), 0o600))
+	must.OK(t, os.WriteFile(filepath.Join(dir, "go.mod"), fmt.Appendf(nil, "module calls\ngo 1.27\nrequire %s v%s\n", library, version), 0o600))
 	if out, err := exec.Command("go", "-C", dir, "build", "-mod=mod", "-ldflags=-s", "-o", "calls").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -50,8 +50,8 @@ func InstallPrograms(t *testing.T, programs func(*testing.T) (string, error)) (d
 	t.Helper()
 	suite.Tool(t, "npm")
 	suite.Tool(t, "node")
-	if err := exec.CommandContext(t.Context(), "node", "-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)").Run(); err != nil {
-		suite.Missing(t, "the clients need node 20")
+	if err := exec.CommandContext(t.Context(), "node", "-e", "process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)").Run(); err != nil {
+		suite.Missing(t, "the clients need node 26")
 	}
 	dir, err := programs(t)
 	if err != nil {

@@ -21,7 +21,7 @@ func TestWorkerInNodeProjects(t *testing.T) {
 	must.OK(t, os.WriteFile(dir+"/package.json", []byte("{}"), 0o600))
 	mustRun(t, "", "../../deploy/packages/clients", dir)
 	mustRun(t, dir, "npm", "install", "--no-audit", "--no-fund", "--prefer-offline", "--ignore-scripts",
-		onlyFile(t, dir+"/*.tgz"), "jest@30", "typescript@5.9", "@types/node@20")
+		onlyFile(t, dir+"/*.tgz"), "jest@30", "typescript@5.9", "@types/node@26")
 	url := "redis://" + node.Standalone(t)
 
 	// Node.js before 20.19 cannot require an ES module.

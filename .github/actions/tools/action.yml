@@ -5,7 +5,7 @@ runs:
   steps:
     - uses: actions/setup-node@v7
       with:
-        node-version: 20
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v3
       with:
         micromamba-binary-path: /usr/local/bin/micromamba

@@ -38,9 +38,7 @@ export async function pause(duration: number, signal?: AbortSignal): Promise<voi
 
 /** Returns a promise that nothing needs to await, and the functions that settle it. */
 export function deferred() {
-  let resolve!: () => void
-  let reject!: (error: unknown) => void
-  const promise = new Promise<void>((...settle) => { [resolve, reject] = settle })
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
   promise.catch(() => {})
   return { promise, resolve, reject }
 }

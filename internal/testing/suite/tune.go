@@ -22,7 +22,7 @@ func Tune() {
 
 // Serialize makes a package run on one thread, except in the suite all without -race. Call it from
 // the TestMain of a package that runs clusters in testing/synctest, where it saves a third of the
-// CPU time. With -race it is required: Go 1.26 has one race context for all timers of a bubble, and
+// CPU time. With -race it is required: Go has one race context for all timers of a bubble, and
 // crashes if two threads fire timers at once.
 func Serialize() {
 	flag.Parse()
