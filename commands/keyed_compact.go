@@ -112,7 +112,7 @@ func buildIndex(c *Call, s *keyspace.StreamValue, budget keyed.Budget) (next int
 func compact(c *Call, name []byte, s *keyspace.StreamValue, step *keyed.Step) (next int64) {
 	deleted, next := s.Index().Compact(step)
 	if len(deleted) > 0 {
-		streams.DropAll(s.Stream, deleted)
+		s.DropCompacted(deleted)
 		noteTrimmed(c, name)
 	}
 	if c.Level >= feature.GoneTombstones && s.MaxDeletedID().Less(step.LastTombstone) {

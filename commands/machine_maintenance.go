@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/internal/state/workflow"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -133,6 +134,7 @@ const (
 type stepBudget struct {
 	forget  int // number of expired deduplication IDs (XADD IDMP) that may still be removed
 	records int // number of records of jobs that may still be dropped
+	edges   int // number of dependencies of waiting jobs that may still be visited
 	entries int // number of scheduled entries that may still be added; bytes is their size budget
 	bytes   int64
 }
@@ -140,6 +142,7 @@ type stepBudget struct {
 func budgetOf(length StepLength) stepBudget {
 	limit := length.limit
 	b := stepBudget{forget: limit(maxForgotten), records: limit(maxExpiredRecords / 2), entries: limit(maxScheduled), bytes: int64(limit(maxScheduledBytes))}
+	b.edges = edgesPerEntry * b.entries
 	if !length.isSized() {
 		b.records = limit(limit(maxExpiredRecords))
 	}
@@ -148,13 +151,13 @@ func budgetOf(length StepLength) stepBudget {
 
 // part returns one of n parts, which is never empty.
 func (b stepBudget) part(n int) stepBudget {
-	return stepBudget{max(b.forget/n, 1), max(b.records/n, 1), max(b.entries/n, 1), max(b.bytes/int64(n), 1)}
+	return stepBudget{max(b.forget/n, 1), max(b.records/n, 1), max(b.edges/n, 1), max(b.entries/n, 1), max(b.bytes/int64(n), 1)}
 }
 
 // plus returns b with a share added. What earlier streams have used in excess does not reduce the share.
 func (b stepBudget) plus(share stepBudget) stepBudget {
 	return stepBudget{
-		max(b.forget, 0) + share.forget, max(b.records, 0) + share.records,
+		max(b.forget, 0) + share.forget, max(b.records, 0) + share.records, max(b.edges, 0) + share.edges,
 		max(b.entries, 0) + share.entries, max(b.bytes, 0) + share.bytes,
 	}
 }
@@ -243,6 +246,7 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	t.forget -= c.DB.Forget(k, c.Now, t.forget)
 	allowed := t.entries
 	addScheduled(c, name, k, s, t)
+	maintainWorkflows(c, name, k, s, t)
 	idle := dropIdle(c, name, s, t)
 	s.ClearMaintenanceRequest()
 	s.RequestMaintenance(maintainRules(c, name, s, t))
@@ -283,8 +287,11 @@ func addScheduled(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue
 			s.Cancel(e.Name)
 		}
 		id, err := addID{}.next(s, c.Now)
-		if err != nil {
-			continue // the stream has exhausted its IDs
+		if err != nil { // the stream has exhausted its IDs
+			if s.Workflows() != nil {
+				s.WorkflowsForWrite().SetState(e.Name, workflow.Missing)
+			}
+			continue
 		}
 		addOccurrence(c, name, k, s, e, id)
 		t.entries--
@@ -302,6 +309,10 @@ func addOccurrence(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValu
 	}
 	switch {
 	case open.IsZero():
+		if s.Workflows() != nil { // first, because retention may delete the entry at once
+			s.WorkflowsForWrite().Bind(e.Name, id)
+			s.ReviewDependencies(id, id)
+		}
 		addEntry(c, name, k, s, id, slices.Clone(e.Fields), &trimOptions{}, job)
 		recordName(c, s, e.Name, id)
 		if e.Dedup {

@@ -32,6 +32,9 @@ func recordName(c *Call, s *keyspace.StreamValue, name string, id streams.ID) {
 
 // forgetName keeps an earlier job from being taken for that of a new schedule with the same name.
 func forgetName(s *keyspace.StreamValue, name string) {
+	if s.Workflows() != nil {
+		s.WorkflowsForWrite().Forget(name)
+	}
 	if _, ok := s.Names().Get(name); ok {
 		s.NamesForWrite().Forget(name)
 	}

@@ -33,6 +33,9 @@ func runShardRestore(c *Call) error {
 	if err != nil {
 		return err
 	}
+	if value.Stream().Workflows() != nil {
+		return errAfterOnTopic
+	}
 	shard := *old.Shard()
 	if !hasIDsOf(&shard, streamOf(source)) {
 		return errForeignIDs

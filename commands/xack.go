@@ -44,7 +44,7 @@ func runXAck(c *Call) error {
 	acked := few[:0]
 	if c.Applying {
 		for _, a := range c.Args[3:] {
-			if id, _ := streams.ParseID(a, 0); acknowledge(c, g, id, nil) {
+			if id, _ := streams.ParseID(a, 0); acknowledge(c, s, g, id, nil, false) {
 				acked = append(acked, id)
 			}
 		}
@@ -55,7 +55,7 @@ func runXAck(c *Call) error {
 }
 
 // acknowledge removes a pending entry, and reports whether its job is now done. With EXCLUSIVE, that renews the ownership of the entry's consumer.
-func acknowledge(c *Call, g *groups.Group, id streams.ID, result []byte) bool {
+func acknowledge(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID, result []byte, dropped bool) bool {
 	if g.Rules().Owner() != groups.NoOwner {
 		p, _ := g.Get(id)
 		g.Rules().Renew(p.Owner, c.Now)
@@ -63,7 +63,25 @@ func acknowledge(c *Call, g *groups.Group, id streams.ID, result []byte) bool {
 	if g.Aborted(id) {
 		c.Signal(c.Args[1]) // it may have held back others
 	}
-	return g.Finish(id, c.Now, result)
+	discards := c.Level >= feature.Workflows && g.Nacked() > 0 && hasFailedPermanently(g, id)
+	if !g.Finish(id, c.Now, result) {
+		return false
+	}
+	if dropped {
+		groups.DropResult(g, id)
+	}
+	switch {
+	case discards && (s.Names().Has(id) || groups.HasName(g, id)): // a job may be added later that waits for it
+		groups.MarkDiscarded(g, id)
+	case !discards && s.Workflows() != nil:
+		noteSuccess(c, s, c.Args[2], id, result, dropped)
+	}
+	return true
+}
+
+func hasFailedPermanently(g *groups.Group, id streams.ID) bool {
+	p, _ := g.Get(id)
+	return p.FailedPermanently()
 }
 
 // noteAcked handles the consequences of acknowledgments: retention may remove the entries, and blocked readers may become eligible for

@@ -40,7 +40,7 @@ func runXAckDel(c *Call) error {
 	}
 	var acked []streams.ID
 	err = deleteEach(c, k, s, o.ids, func(refs *streamRefs, id streams.ID) int64 {
-		if !c.Applying || !acknowledge(c, g, id, nil) {
+		if !c.Applying || !acknowledge(c, s, g, id, nil, false) {
 			return entryMissing
 		}
 		acked = append(acked, id)

@@ -15,7 +15,7 @@ var xqAbort = Parsed(Command{
 	Name: "xq.abort", Syntax: "XQ.ABORT key id [id ...]",
 	Summary: "Cancels jobs and deletes their entries, for all consumer groups.",
 	Differences: "Returns a number per ID: 1 if a work queue had not finished the job, or 0 (the entry is unchanged). For a running job, " +
-		"the next XQ.TOUCH returns -1. It also needs permission for XDEL on the key.",
+		"the next XQ.TOUCH returns -1. Jobs that [wait for it](jobs.md#dependencies) are cancelled too. It also needs permission for XDEL on the key.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) for each ID and group, with N being the number of entries and records.",
 	Level:     feature.JobRecords,
 	Arguments: []Argument{KeyArgument, {Name: "id", Type: "string", Multiple: true}},
@@ -66,12 +66,14 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 		for _, name := range queues {
 			s.GroupForWrite([]byte(name)).Abort(id, c.Now)
 		}
-		if len(queues) > 0 {
+		aborts := len(queues) > 0 || awaitsFirstWorker(s, id)
+		if aborts {
 			freeNameOfJob(c, s, id)
+			noteAborted(c, s, id, len(queues) > 0)
 			deleted = !s.Lost(id, streams.PackIDs) && deleteFromStream(c, s, id) || deleted
 			c.SignalKey(k, c.Args[1]) // the job may have held back others
 		}
-		c.Out = wire.AppendInt(c.Out, int64(min(len(queues), 1)))
+		c.Out = wire.AppendInt(c.Out, int64(Yes(aborts)))
 	}
 	if deleted {
 		c.DB.Touch(k)
@@ -100,7 +102,7 @@ func unfinishedIn(c *Call, s *keyspace.StreamValue, id streams.ID) (names []stri
 
 func quietXQAbort(c *Call, ids []streams.ID) bool {
 	s, known := c.quietStream(c.Args[1])
-	return known && !slices.ContainsFunc(ids, func(id streams.ID) bool { return unfinishedIn(c, s, id) != nil })
+	return known && !slices.ContainsFunc(ids, func(id streams.ID) bool { return unfinishedIn(c, s, id) != nil || awaitsFirstWorker(s, id) })
 }
 
 // wasCancelled reports whether any group knows that a job was canceled.

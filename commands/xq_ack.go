@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -126,12 +125,8 @@ func runXQAck(c *Call, ids [][]byte) error {
 				result = []byte{} // nil means no result
 			}
 			id, _ := streams.ParseID(a, 0)
-			if !acknowledge(c, g, id, result) {
-				continue
-			}
-			acked = append(acked, id)
-			if hasDropped(c.Args) {
-				groups.DropResult(g, id)
+			if acknowledge(c, s, g, id, result, hasDropped(c.Args)) {
+				acked = append(acked, id)
 			}
 		}
 		noteAcked(c, k, s, g, acked)

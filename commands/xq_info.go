@@ -57,7 +57,7 @@ func runXQInfo(c *Call) error {
 	c.Out = wire.AppendMap(c.Out, c.Proto, 6+indexFields*Yes(s.Index() != nil))
 	appendIntField(c, "length", int64(s.Len()))
 	appendIntField(c, "bytes", s.EntryBytes())
-	appendIntField(c, "scheduled", int64(s.Scheduled().Len()))
+	appendIntField(c, "scheduled", int64(s.NumScheduled()))
 	next := int64(0)
 	if e := s.Scheduled().First(); e != nil {
 		next = e.At

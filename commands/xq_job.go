@@ -3,6 +3,7 @@ package commands
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/zeebo/xxh3"
@@ -16,24 +17,20 @@ import (
 
 // XQ.JOB key group <id | NAME name> [ORNEW | BLOCK milliseconds [SINCE revision]]: the state of a job in a work queue.
 var xqJob = Parsed(Command{
-	Name: "xq.job", Syntax: "XQ.JOB key group <id [ORNEW | BLOCK milliseconds [SINCE revision]] | NAME name [ORNEW]>",
+	Name: "xq.job", Syntax: "XQ.JOB key group <id | NAME name> [ORNEW | BLOCK milliseconds [SINCE revision]]",
 	Summary: "Returns the state of a job in a work queue, with its error, progress or result.",
 	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
 		"and `revision`. What does not apply is null. A job whose worker could not store the result also has `result-dropped`, and one that has failed has `earlier-attempts`. `NAME` selects a schedule, or the latest job that it has added. " +
 		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it, with a null `revision`. " +
 		"A job that another group has received is then `scheduled`, and has an `id`. " +
-		"`BLOCK` waits while the job is waiting, running or retrying, and with `SINCE` only while it has that revision. At the timeout " +
+		"A job that waits for others has [further fields](jobs.md#dependencies). " +
+		"`BLOCK` waits while the job is waiting, running or retrying, with `NAME` also while it is scheduled and not blocked, and with `SINCE` only while it has that revision. At the timeout " +
 		"(0 for none), and in MULTI and scripts, it returns the current state. See the [job status reference](jobs.md).",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
-	Level:   feature.JobRecords,
-	History: [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}, {"0.9.0", "Added the `earlier-attempts` field."}},
-	Forms:   []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew}},
-	FormerCheck: func(c *Call, args [][]byte) (err error) {
-		if c.BelowLevel(feature.JobNames) {
-			_, err = parseJobSelector(args)
-		}
-		return err
-	},
+	Level:       feature.JobRecords,
+	History:     [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}, {"0.9.0", "Added `BLOCK` with `NAME`, and the fields for attempts and dependencies."}},
+	Forms:       []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew}},
+	FormerCheck: checkFormerJob,
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "oneof", Args: []Argument{
 		{Name: "id", Type: "string"}, {Name: "name", Type: "string", Token: "NAME"},
 	}},
@@ -69,7 +66,23 @@ func hasOrNew(args [][]byte) bool {
 	return len(args) == length && EqualFold(args[length-1], "ornew")
 }
 
+// checkFormerJob implements Command.FormerCheck.
+func checkFormerJob(c *Call, args [][]byte) (err error) {
+	if c.BelowLevel(feature.JobNames) || c.BelowLevel(feature.Workflows) && !hasOrNew(args) {
+		_, err = parseJobSelector(args)
+	}
+	return err
+}
+
 func parseXQJob(args [][]byte) (jobQuery, error) {
+	if blocksByName(args) {
+		o, err := parseJobSelector(slices.Concat(args[:3], [][]byte{[]byte("0-0")}, args[5:]))
+		o.byName, o.name = true, args[4]
+		return o, err
+	}
+	if !hasOrNew(args) && len(args) != 5 && EqualFold(args[3], "name") {
+		return jobQuery{}, fmt.Errorf("%w: NAME needs one name, which only ORNEW or BLOCK milliseconds [SINCE revision] can follow", ErrSyntax)
+	}
 	if !hasOrNew(args) {
 		return parseJobSelector(args)
 	}
@@ -80,7 +93,7 @@ func parseXQJob(args [][]byte) (jobQuery, error) {
 
 // parseJobSelector parses the arguments that version 0.6.0 has.
 func parseJobSelector(args [][]byte) (o jobQuery, err error) {
-	o.byName, o.block = EqualFold(args[3], "name"), blocksForJob(args)
+	o.byName, o.block = EqualFold(args[3], "name"), blocksByID(args)
 	o.hasSince = o.block && len(args) == 8 && EqualFold(args[6], "since")
 	switch {
 	case o.byName && len(args) == 5:
@@ -101,9 +114,8 @@ func parseJobSelector(args [][]byte) (o jobQuery, err error) {
 }
 
 func runXQJob(c *Call, o jobQuery) error {
-	c.skipsExpired = c.skipsExpired || c.Woken     // a waiter for a job cannot log the expiry
-	if o.orNew && c.BelowLevel(feature.JobNames) { // an older version logged it in a transaction
-		_, err := parseJobSelector(c.Args)
+	c.skipsExpired = c.skipsExpired || c.Woken        // a waiter for a job cannot log the expiry
+	if err := checkFormerJob(c, c.Args); err != nil { // an older version logged it in a transaction
 		return err
 	}
 	s, g, err := workQueueOf(c)
@@ -114,10 +126,20 @@ func runXQJob(c *Call, o jobQuery) error {
 	if err != nil {
 		return err
 	}
+	if o.block && o.byName && s.Shard() != nil {
+		return errBlockOnTopic
+	}
 	if o.block && !c.InExec && o.wait(c, s, g) {
 		return nil
 	}
+	if waiting := o.waiting(s); waiting != nil {
+		replyWaiting(c, s, g, waiting, waitingRevision(s, waiting))
+		return nil
+	}
 	j := o.find(c, s, g)
+	if done, ok := awaitedSuccess(s, c.Args[2], o.name); ok && o.byName && j.State == groups.JobUnknown {
+		j = done
+	}
 	if j.State == groups.JobRunning && !o.block && mustStartAckWait(c) {
 		return ErrExpired
 	}
@@ -130,8 +152,12 @@ func (o *jobQuery) appendEarly(c *Call, s *keyspace.StreamValue, g *groups.Group
 	if g == nil {
 		g = newQueue()
 	}
+	if waiting := o.waiting(s); waiting != nil {
+		replyWaiting(c, s, g, waiting, "")
+		return
+	}
 	j := o.find(c, s, g)
-	if j.State != groups.JobScheduled && j.State != groups.JobWaiting {
+	if j.State != groups.JobScheduled && j.State != groups.JobWaiting && j.State != groups.JobCancelled {
 		j = groups.Job{ID: o.id, Attempts: -1}
 	}
 	// Clients cancel a waiting job with XDEL, which must not delete a job that may have run. It is not
@@ -212,6 +238,9 @@ func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) group
 		if j := jobs.Job(id); j.State != groups.JobUnknown {
 			return j
 		}
+	}
+	if at, ok := s.Workflows().CancelledAt(string(o.name), c.Now); ok {
+		return groups.Job{State: groups.JobCancelled, Finished: at}
 	}
 	return groups.Job{Attempts: -1}
 }

@@ -1,35 +1,64 @@
 package commands
 
 import (
+	"errors"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
 
-func blocksForJob(args [][]byte) bool {
+var errBlockOnTopic = errors.New("ERR XQ.JOB cannot block with NAME on a topic: poll it, or use the job's ID")
+
+func blocksForJob(args [][]byte) bool { return blocksByID(args) || blocksByName(args) }
+
+func blocksByID(args [][]byte) bool {
 	return len(args) > 5 && EqualFold(args[4], "block") && !hasOrNew(args)
 }
 
-func (o *jobQuery) waitsFor(g *groups.Group, j *groups.Job) bool {
-	return j.State.Active() && (!o.hasSince || string(o.since) == jobRevision(g, j))
+func blocksByName(args [][]byte) bool {
+	fits := len(args) == 7 || len(args) == 9 && EqualFold(args[7], "since")
+	return fits && EqualFold(args[3], "name") && EqualFold(args[5], "block")
+}
+
+func (o *jobQuery) waitsFor(s *keyspace.StreamValue, g *groups.Group, j *groups.Job) bool {
+	if waiting := o.waiting(s); waiting != nil {
+		return !waiting.Blocked() && (!o.hasSince || string(o.since) == waitingRevision(s, waiting))
+	}
+	return (j.State.Active() || j.State == groups.JobScheduled) && (!o.hasSince || string(o.since) == jobRevision(g, j))
+}
+
+// watched returns the ID whose changes wake the command, and the arguments without BLOCK.
+func (o *jobQuery) watched(c *Call, s *keyspace.StreamValue, g *groups.Group, j *groups.Job) (id streams.ID, final [][]byte) {
+	id, hasEntry := entryOfName(s, g, string(o.name))
+	switch {
+	case !o.byName:
+		return o.id, c.Args[:4]
+	case !j.ID.IsZero():
+		id = j.ID
+	case !hasEntry || j.State == groups.JobScheduled:
+		id = keyspace.IDOfName(string(o.name))
+	}
+	return id, c.Args[:5]
 }
 
 // wait blocks the command if the job is unchanged, or if its state depends on a cold entry.
 func (o *jobQuery) wait(c *Call, s *keyspace.StreamValue, g *groups.Group) (blocked bool) {
 	j, cold := o.findUnlessCold(c, s, g)
-	if !cold && !o.waitsFor(g, &j) {
+	if !cold && !o.waitsFor(s, g, &j) {
 		return false
 	}
+	id, final := o.watched(c, s, g, &j)
 	if c.State != nil {
 		c.State.ReportJobs()
 	}
 	c.Wait = &blocking.Wait{
 		Keys: []blocking.Key{{DB: c.DBIndex, Name: string(c.Args[1])}}, Group: string(c.Args[2]), Timeout: o.timeout,
-		Job: &blocking.JobWait{ID: o.id, Final: c.Args[:4], Unverified: cold},
+		Job: &blocking.JobWait{ID: id, Final: final, Unverified: cold},
 	}
 	if w := c.Wait; j.Deadline != 0 { // nothing is logged when a job times out
-		w.Claim, w.PollAt, w.Member = true, j.Deadline, string(c.Args[3])+" "+string(o.since)
+		w.Claim, w.PollAt, w.Member = true, j.Deadline, id.String()+" "+string(o.since)
 	}
 	return true
 }

@@ -116,7 +116,7 @@ func runXQJobs(c *Call, o jobsQuery) error {
 	}
 	page := jobsPage{c: c, g: g, limit: o.count, next: LastJobsCursor}
 	if o.state == groups.JobScheduled {
-		page.addSchedules(s.Scheduled(), o.after)
+		page.addSchedules(s, o.after)
 	} else {
 		page.addJobs(jobs, o)
 	}
@@ -131,7 +131,7 @@ func appendJobCounts(c *Call, s *keyspace.StreamValue, jobs groups.JobLister) er
 	}
 	c.Cost += jobs.CountCost()
 	counts := jobs.Count()
-	counts[groups.JobScheduled] = int64(s.Scheduled().Len())
+	counts[groups.JobScheduled] = int64(s.NumScheduled())
 	c.Out = wire.AppendMap(c.Out, c.Proto, len(listedStates))
 	for _, state := range listedStates {
 		if isUnrecorded(c, jobs.Group, state) {
@@ -173,7 +173,15 @@ func (p *jobsPage) admits() bool {
 
 // add appends a job with the cursor p.last. name is nil unless it is a schedule.
 func (p *jobsPage) add(j *groups.Job, name *string) {
-	b := wire.AppendBulkString(appendJob(p.rows, p.c, p.g, j, jobRevision(p.g, j), 2), "name")
+	p.complete(appendJob(p.rows, p.c, p.g, j, jobRevision(p.g, j), listedFields), name)
+}
+
+// listedFields is the number of fields that complete appends.
+const listedFields = 2
+
+// complete ends the last job of rows.
+func (p *jobsPage) complete(rows []byte, name *string) {
+	b := wire.AppendBulkString(rows, "name")
 	if name == nil {
 		b = wire.AppendNull(b, p.c.Proto)
 	} else {
@@ -200,17 +208,33 @@ func (p *jobsPage) addJobs(jobs groups.JobLister, o jobsQuery) {
 	})
 }
 
-func (p *jobsPage) addSchedules(all *scheduled.Entries, after []byte) {
+// addSchedules lists the jobs that wait for others last, as if they were due at the end of time.
+func (p *jobsPage) addSchedules(s *keyspace.StreamValue, after []byte) {
 	due, name := int64(math.MinInt64), ""
 	if after != nil {
 		due, name = int64(binary.BigEndian.Uint64(after)^1<<63), string(after[8:])+"\x00" // the smallest name after it
 	}
-	all.Ascend(due, name, func(e *scheduled.Entry) bool {
-		if !p.admits() {
+	admits := func(due int64, name string) bool {
+		if p.next != LastJobsCursor || !p.admits() {
 			return false
 		}
-		p.last = fmt.Sprintf("%016x%x", uint64(e.At)^1<<63, e.Name)
+		p.last = fmt.Sprintf("%016x%x", uint64(due)^1<<63, name)
+		return true
+	}
+	s.Scheduled().Ascend(due, name, func(e *scheduled.Entry) bool {
+		if !admits(e.At, e.Name) {
+			return false
+		}
 		p.add(&groups.Job{State: groups.JobScheduled, Due: e.At}, &e.Name)
 		return true
 	})
+	if due != math.MaxInt64 {
+		name = ""
+	}
+	for j := range s.Workflows().Jobs(name) {
+		if !admits(math.MaxInt64, j.Name) {
+			return
+		}
+		p.complete(appendWaiting(p.rows, p.c, s, p.g, j, waitingRevision(s, j), listedFields), &j.Name)
+	}
 }

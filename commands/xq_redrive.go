@@ -176,6 +176,7 @@ func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space
 	g.Rules().Exempt(id)
 	addEntry(c, c.Args[2], k, s, id, l.fields, &trimOptions{}, newJob{})
 	g.RecordRedrive(l.id, l.at, id)
+	noteRedriven(s, l.group, l.id, id)
 	if checks && (!g.LastID().Less(id) || g.Rules().Done(id)) { // the group was moved beyond the end of the stream
 		offerAgain(c, s, g, id)
 	}
@@ -234,6 +235,9 @@ func canReinsert(c *Call, s *keyspace.StreamValue, g *groups.Group, l deadLetter
 // reinsert adds the original entry of a dead letter under its old ID.
 func reinsert(c *Call, k *keyspace.Key, s *keyspace.StreamValue, l deadLetter) {
 	s.PutBack(l.id, l.fields, c.Limits)
+	if s.Workflows() != nil {
+		s.WorkflowsForWrite().SetDeleted(l.id, l.id, false)
+	}
 	retainLater(c, s)
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		g.ForgetGone()

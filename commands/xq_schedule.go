@@ -17,21 +17,23 @@ import (
 // XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
 var xqSchedule = ParsedAt(Command{
 	Name: "xq.schedule",
-	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds]> " +
-		"[EVERY milliseconds [KEEPDUE]] * field value [field value ...]",
-	Summary: "Schedules an entry to be added to a stream, once or repeatedly. Creates the key if it doesn't exist.",
+	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds] | " +
+		"AFTER group count [name ...] [ALWAYS] [IMPORTED count [name id state result ...]]> [EVERY milliseconds [KEEPDUE]] * field value [field value ...]",
+	Summary: "Schedules an entry to be added to a stream, once, repeatedly, or after other jobs. Creates the key if it doesn't exist.",
 	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. It keeps its due " +
 		"time if the `CRON` rule and zone are unchanged, or with `KEEPDUE` if the interval is. `EVERY` must be at least 1000. " +
 		"`ONCE` is like `NX`, but also returns 0 while [the name finds the job](jobs.md#scheduled-jobs) that it has added. " +
 		"`DEDUP` is like `NX`, but also returns 0 [within the deduplication window](jobs.md#repeated-schedules) after the job was added. Both exclude `CRON` and `EVERY`. " +
+		"`AFTER` implies `ONCE`, and adds the job when the group has acknowledged the named ones; see [dependencies](jobs.md#dependencies). " +
 		"See [cron schedules](queues.md#cron-schedules).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries.",
 	Level:   2,
-	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP` and `EXCEPT` options."}},
+	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP`, `EXCEPT` and `AFTER` options."}},
 	Forms: []Form{
 		{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions},
 		{Name: "XQ.SCHEDULE with ONCE", Level: feature.ScheduleOnce, Is: hasOnce},
 		{Name: "XQ.SCHEDULE with DEDUP", Level: feature.ScheduleDedup, Is: hasDedup, KeepsLevel: true},
+		{Name: "XQ.SCHEDULE with AFTER", Level: feature.Workflows, Is: hasAfter},
 	},
 	FormerCheck: checkFormerSchedule,
 	Arguments: []Argument{
@@ -46,6 +48,17 @@ var xqSchedule = ParsedAt(Command{
 				{Name: "rule", Type: "string", Token: "CRON"},
 				{Name: "zone", Type: "string", Token: "TZ", Optional: true},
 				{Name: "start", Type: "unix-time", Token: "FROM", Optional: true},
+			}},
+			{Name: "after", Type: "block", Since: "0.9.0", Args: []Argument{
+				{Name: "group", Type: "string", Token: "AFTER"}, {Name: "count", Type: "integer"},
+				{Name: "dependency", Type: "string", Multiple: true, Optional: true},
+				{Name: "always", Type: "pure-token", Token: "ALWAYS", Optional: true},
+				{Name: "imported", Type: "block", Optional: true, Args: []Argument{
+					{Name: "count", Type: "integer", Token: "IMPORTED"},
+					{Name: "outcome", Type: "block", Multiple: true, Optional: true, Args: []Argument{
+						{Name: "name", Type: "string"}, {Name: "id", Type: "string"}, {Name: "state", Type: "string"}, {Name: "result", Type: "string"},
+					}},
+				}},
 			}},
 		}},
 		{Name: "step", Type: "integer", Token: "EVERY", Optional: true},
@@ -77,6 +90,7 @@ var errCronInScript = errors.New("ERR CRON is not allowed in scripts, because no
 
 type scheduleOptions struct {
 	scheduled.Entry
+	after            *afterOptions // nil without AFTER
 	onlyNew, keepDue bool
 	once             bool       // implies onlyNew
 	except           streams.ID // the job whose handler schedules its successor; zero without EXCEPT
@@ -121,14 +135,17 @@ func checkFormerSchedule(c *Call, args [][]byte) (err error) {
 		return ErrSyntax
 	case c.BelowLevel(feature.ScheduleOnce) && hasOnce(args):
 		_, err = parseScheduleAs(args, 0, feature.ScheduleOnce-1)
-	case c.BelowLevel(feature.ScheduleDedup) && hasDedup(args):
+	case c.BelowLevel(feature.ScheduleDedup) && hasDedup(args), c.BelowLevel(feature.Workflows) && hasAfter(args):
 		_, err = parseScheduleAs(args, 0, feature.ScheduleDedup-1)
 	}
 	return err
 }
 
-// parseSchedule parses the arguments, and copies them into the entry. It does not evaluate a cron rule.
+// parseSchedule parses the arguments. Without AFTER, it copies them into the entry. It does not evaluate a cron rule.
 func parseSchedule(args [][]byte, now int64) (scheduleOptions, error) {
+	if hasAfter(args) {
+		return parseAfter(args)
+	}
 	return parseScheduleAs(args, now, feature.Newest)
 }
 
@@ -166,11 +183,16 @@ func parseScheduleAs(args [][]byte, now int64, level uint32) (scheduleOptions, e
 	if tooLarge(fields) {
 		return o, errTooLarge
 	}
-	o.Name = string(args[2])
-	for _, f := range fields {
-		o.Fields = append(o.Fields, append([]byte{}, f...))
-	}
+	o.Name, o.Fields = string(args[2]), cloneFields(fields)
 	return o, nil
+}
+
+func cloneFields(fields [][]byte) [][]byte {
+	own := make([][]byte, len(fields))
+	for i, f := range fields {
+		own[i] = append([]byte{}, f...)
+	}
+	return own
 }
 
 func readScheduleOptions(r *optionReader, now int64, level uint32) (o scheduleOptions) {
@@ -247,7 +269,7 @@ func checkCronOptions(r *optionReader) error {
 
 // prepareSchedule implements Command.Prepare. It validates a cron rule, and adds resolvedOption.
 func prepareSchedule(args [][]byte, now int64) ([][]byte, error) {
-	if !hasCronOptions(args) {
+	if hasAfter(args) || !hasCronOptions(args) {
 		return args, nil
 	}
 	o, err := parseSchedule(args, now)
@@ -265,15 +287,24 @@ func prepareSchedule(args [][]byte, now int64) ([][]byte, error) {
 	return slices.Concat(args[:end], [][]byte{[]byte(resolvedOption), resolved}, args[end:]), nil
 }
 
-// prefetchSchedule loads the job that ONCE looks up.
+// prefetchSchedule loads the jobs that ONCE and AFTER look up.
 func prefetchSchedule(t *Prefetcher, args [][]byte) {
-	if !hasOnce(args) {
+	waits := hasAfter(args)
+	if !waits && !hasOnce(args) {
 		return
 	}
-	if s := t.stream(args[1]); s != nil {
-		if id, ok := s.Names().Get(string(args[2])); ok {
-			t.one(s, id, streams.PackEntries)
-		}
+	s := t.stream(args[1])
+	if s == nil {
+		return
+	}
+	if id, ok := s.Names().Get(string(args[2])); ok {
+		t.one(s, id, streams.PackEntries)
+	}
+	if !waits {
+		return
+	}
+	if o, err := parseAfter(args); err == nil {
+		prefetchAfter(t, s, o.after)
 	}
 }
 
@@ -291,6 +322,12 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 	if forgetsPredecessor(c) {
 		o.forgetPredecessor(c, k, s)
 		return nil
+	}
+	if o.after != nil {
+		return scheduleAfter(c, k, s, &o)
+	}
+	if err := o.checkReplaceable(s); err != nil {
+		return err
 	}
 	var old *scheduled.Entry
 	if s != nil {
@@ -338,7 +375,7 @@ func (o *scheduleOptions) store(c *Call, k *keyspace.Key, s *keyspace.StreamValu
 
 // isRepeated reports whether NX, ONCE or DEDUP keeps the entry from being scheduled.
 func (o *scheduleOptions) isRepeated(c *Call, s *keyspace.StreamValue) bool {
-	if o.onlyNew && s.Scheduled().Get(o.Name) != nil {
+	if o.onlyNew && (isScheduled(s, o.Name) || s.Workflows().Named(o.Name) != nil) {
 		return true
 	}
 	if o.Dedup {

@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"errors"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -64,6 +66,8 @@ func parseSetID(args [][]byte) (o setIDOptions, err error) {
 	return o, nil
 }
 
+var errSetIDBelowAwaited = errors.New("ERR The ID specified in XSETID is smaller than that of a job for which other jobs wait: cancel or retry those first")
+
 func runXSetID(c *Call, o setIDOptions) error {
 	_, s, err := c.StreamForWrite(c.Args[1])
 	switch {
@@ -83,6 +87,9 @@ func runXSetID(c *Call, o setIDOptions) error {
 		}
 	}
 
+	if s.Workflows().AwaitsAbove(o.last) {
+		return errSetIDBelowAwaited
+	}
 	if o.last.Less(s.LastID()) {
 		// New entries may reuse the IDs of deleted entries.
 		s.EachGroup(func(_ string, g *groups.Group) bool {

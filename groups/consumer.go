@@ -148,6 +148,9 @@ func (g *Group) DeleteConsumer(id ConsumerID) (dropped int) {
 		dropped = g.ReleaseConsumer(id) // release the entries instead of dropping them, because sub-queues and records refer to them
 	} else {
 		dropped = g.pel.dropOwner(id)
+		if dropped > 0 {
+			g.changed(streams.MinID, streams.MaxID)
+		}
 	}
 	if id == g.rules.Owner() {
 		g.rules.owner = NoOwner

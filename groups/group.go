@@ -68,7 +68,7 @@ func (g *Group) LastID() streams.ID {
 
 // SetLastID moves the last-delivered ID forwards or backwards. All later entries count as undelivered. The PEL is unchanged.
 func (g *Group) SetLastID(id streams.ID) {
-	g.changed(streams.MinID, id)
+	g.changed(streams.MinID, streams.MaxID)
 	g.last = id
 	if r := g.rules; r != nil && !r.ahead.empty() {
 		g.entriesRead = g.EntriesRead()

@@ -48,6 +48,7 @@ type Job struct {
 	Error            string
 	Progress, Result *string
 	ResultDropped    bool
+	Discarded        bool // the job was parked when it was acknowledged
 
 	DeadID     streams.ID // in the dead-letter stream
 	RedrivenAs streams.ID
@@ -68,6 +69,18 @@ func (l JobLister) Job(id streams.ID) Job {
 	return g.finishedJob(id, now)
 }
 
+// Unfinished returns the state of a job that is known to be pending or undelivered. It reads no entry.
+func (l JobLister) Unfinished(id streams.ID) JobState {
+	p, pending := l.Group.Get(id)
+	switch {
+	case !pending:
+		return JobWaiting
+	case p.Owner != NoOwner && !l.Group.Policy().Queue():
+		return JobRunning
+	}
+	return l.Group.stateOf(p, l.Now, l.Began)
+}
+
 // passed reports whether the group will not deliver an ID as a new entry.
 func (g *Group) passed(id streams.ID) bool { return !g.LastID().Less(id) || g.rules.Done(id) }
 
@@ -75,6 +88,15 @@ func (g *Group) passed(id streams.ID) bool { return !g.LastID().Less(id) || g.ru
 func (g *Group) Reached(id streams.ID) bool {
 	_, pending := g.Get(id)
 	return pending || g.passed(id)
+}
+
+// WillExamine reports whether an ID is ahead of the group, and its filter has not yet rejected it.
+func WillExamine(g *Group, id streams.ID) bool {
+	if g.passed(id) || g.last.Less(id) {
+		return !g.passed(id)
+	}
+	_, queued := g.rules.ahead.queued.get(new(idKey(id)))
+	return queued
 }
 
 // accepts reports whether an entry exists, and passes the filter or was requeued in spite of it.
@@ -119,7 +141,7 @@ func (g *Group) stateOf(p Pending, now, began int64) JobState {
 
 func (p Pending) unownedState() JobState {
 	switch {
-	case p.Parked(), p.Count == math.MaxInt64: // a permanent failure may predate the queue's settings
+	case p.FailedPermanently():
 		return JobParked
 	case p.Count > 0:
 		return JobRetrying
@@ -160,6 +182,9 @@ func LastFailure(g *Group, p Pending) (attempts int64, err string) {
 	return g.attempts(p), g.detailOf(p.ID).err
 }
 
+// Finished returns the record of a finished job. Without one, the state is JobUnknown.
+func Finished(g *Group, id streams.ID, now int64) Job { return g.finishedJob(id, now) }
+
 func (g *Group) finishedJob(id streams.ID, now int64) Job {
 	unknown, r := Job{ID: id, Attempts: -1}, g.records
 	if r == nil {
@@ -173,7 +198,7 @@ func (g *Group) finishedJob(id streams.ID, now int64) Job {
 	j := Job{
 		ID: id, State: JobState(job[finishedState]), Attempts: unordered(job[finishedAttempts]), Finished: r.time(job[finishedTime]),
 		Error: d.err, Result: d.optionalText(), ResultDropped: !d.hasText && d.text == droppedResult, DeadID: d.deadID, RedrivenAs: d.redrivenAs,
-		Failed: r.attemptsOfFinished.attempts(id),
+		Failed: r.attemptsOfFinished.attempts(id), Discarded: d.attempts == discardedJob,
 	}
 	if owner := ConsumerID(job[finishedOwner]); g.consumers.get(owner) != nil {
 		j.Consumer = owner
@@ -181,7 +206,7 @@ func (g *Group) finishedJob(id streams.ID, now int64) Job {
 	return j
 }
 
-// Observer learns for which IDs a change of the group may have changed the result of Job, unless the job was finished or unknown.
+// Observer learns for which IDs a change of the group may have changed the result of Job, unless a record has ended.
 type Observer interface{ JobsChanged(from, to streams.ID) }
 
 // Observe sets the group's observer, which may be nil. A clone has none.

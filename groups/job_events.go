@@ -79,6 +79,19 @@ func DropResult(g *Group, id streams.ID) {
 	}
 }
 
+// MarkDiscarded records that a job which Finish has just recorded was parked, so that it never counts as a success.
+func MarkDiscarded(g *Group, id streams.ID) {
+	if HasFinished(g, id) {
+		r := g.records
+		d := r.ofFinished.get(id)
+		d.attempts = discardedJob
+		r.added += r.ofFinished.set(d)
+	}
+}
+
+// discardedJob is detail.attempts of a finished job after MarkDiscarded. Release 0.8.0 ignores it.
+const discardedJob = 1
+
 // FinishDead is like Ack, and records the job as dead, with its last error. deadID is that of its dead letter.
 func (g *Group) FinishDead(p Pending, now int64, deadID streams.ID) {
 	g.recordFinished(p, JobDead, now, detail{id: p.ID, err: g.detailOf(p.ID).err, deadID: deadID})

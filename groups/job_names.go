@@ -194,6 +194,9 @@ func (g *Group) NamedJob(name string) (id streams.ID, ok bool) {
 	return g.records.names.Get(name)
 }
 
+// HasName reports whether a group knows the name of a job.
+func HasName(g *Group, id streams.ID) bool { return g.records != nil && g.records.names.Has(id) }
+
 // ForgetName reverses NameJob.
 func (g *Group) ForgetName(name string) {
 	if g.records != nil {

@@ -24,6 +24,7 @@ func (g *Group) DeliverN(s *streams.Stream, first, last streams.ID, n int) {
 	if n <= 0 {
 		return
 	}
+	g.changed(first, last)
 	g.Deliver(s, first)
 	if n > 1 && g.last.Less(last) {
 		// The entries between first and last can be counted in one step: an unknown entries-read counter can be derived only at the

@@ -22,6 +22,11 @@ func (p Pending) Park() Pending { return p.Held(math.MaxInt64, parkedDue) }
 // Parked reports whether the entry is parked.
 func (p Pending) Parked() bool { return p.Due == parkedDue }
 
+// FailedPermanently reports whether the entry's job is parked. The failure may predate the queue's settings.
+func (p Pending) FailedPermanently() bool {
+	return p.Owner == NoOwner && (p.Parked() || p.Count == math.MaxInt64)
+}
+
 // Parked returns the number of parked entries.
 func (g *Group) Parked() int { return g.pel.parked }
 

@@ -50,7 +50,7 @@ type detail struct {
 	err      string
 	text     string // the progress of a pending job, the result of a finished one, a name, or droppedResult
 	hasText  bool
-	attempts int64 // of a pending job whose delivery count was replaced by a permanent failure
+	attempts int64 // of a pending job whose delivery count was replaced by a permanent failure, or discardedJob
 
 	deadID, redrivenAs streams.ID
 }

@@ -259,6 +259,7 @@ func (st *Step) resort() {
 		ahead.resort = rebuild{}
 		return
 	}
+	st.g.changed(first, last)
 	ahead.queued.delete(new(idKey(last)))
 	ahead.skipped.delete(new(idKey(last)))
 	st.highest, _ = st.g.MaxPending()

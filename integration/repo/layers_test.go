@@ -80,7 +80,7 @@ var restrictedImports = map[string][]string{
 // pure are the packages that can be replayed: they do no I/O, read no clock and
 // draw no random number, so they import nothing that does.
 var (
-	pure   = []string{"server/routing/topics/plan", "server/routing/topics/merge", "internal/state/topic", "internal/state/queueopts", "internal/state/filter", "internal/state/decode", "internal/state/feature", "internal/state/trees", "server/cluster/meta", "streams", "internal/state/collections", "internal/state/hyperloglog", "internal/state/geo", "groups", "internal/state/idmp", "internal/state/keyed", "rdb", "internal/state/pending", "internal/state/keyspace", "resp/wire", "glob", "internal/state/lua", "internal/state/lua/exact", "replication/entry"}
+	pure   = []string{"server/routing/topics/plan", "server/routing/topics/merge", "internal/state/topic", "internal/state/queueopts", "internal/state/filter", "internal/state/decode", "internal/state/feature", "internal/state/trees", "server/cluster/meta", "streams", "internal/state/collections", "internal/state/hyperloglog", "internal/state/geo", "groups", "internal/state/idmp", "internal/state/keyed", "internal/state/workflow", "rdb", "internal/state/pending", "internal/state/keyspace", "resp/wire", "glob", "internal/state/lua", "internal/state/lua/exact", "replication/entry"}
 	impure = []string{"os", "net", "time", "context", "syscall", "io/fs", "log", "log/slog", "math/rand", "math/rand/v2", "crypto/rand", "hash/maphash"}
 )
 

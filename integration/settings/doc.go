@@ -11,6 +11,8 @@
 //
 // The last two may be broken only while health has a warning about that promise; see excuses.
 //
+// TestWorkflowsAgreeWithModelBesideEachSetting runs random graphs of jobs beside each option.
+//
 // The commands run on a state machine without a node, so that thousands of runs take seconds, and each
 // repeats exactly. Package sim has keyed streams with failovers, topics and splits. For more runs:
 //

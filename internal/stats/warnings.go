@@ -11,7 +11,8 @@ type GroupWarning struct {
 	Database int          `json:"database"`
 	Stream   display.Text `json:"stream"`
 	Group    display.Text `json:"group"`
-	Parked   int          `json:"parked,omitempty"` // its parked entries
+	Parked   int          `json:"parked,omitempty"`  // its parked entries
+	Blocked  int          `json:"blocked,omitempty"` // the jobs that wait for one of its failed jobs; the group may be deleted
 
 	// Circling is a job that workers have kept returning for minutes without an attempt, and CirclingError is its last error.
 	Circling      string       `json:"circling,omitempty"`
@@ -50,6 +51,7 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.Group, b.Group))
 	}, func(to, from *GroupWarning) {
 		to.Parked += from.Parked
+		to.Blocked += from.Blocked
 		if to.Circling == "" {
 			to.Circling, to.CirclingError = from.Circling, from.CirclingError
 		}

@@ -1,6 +1,7 @@
 package xqreply
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -36,7 +37,25 @@ type Job struct {
 	DeadID, RedrivenAs string
 	Revision           string // empty if ORNEW has answered for a group that is not a work queue yet
 	Name               string // of a schedule, in a reply of XQ.JOBS
+
+	Waits *Waits // nil unless the job waits for others
 }
+
+// Waits is what a scheduled job waits for.
+type Waits struct {
+	Group     string
+	Always    bool
+	Remaining int64        // the dependencies that have not succeeded
+	BlockedBy *string      // the name of a failed one, if the job needs an operator
+	Fields    []string     // of the job: alternating names and values
+	After     []Dependency // XQ.JOBS omits them
+}
+
+// Dependency is a job that another one waits for. Its state is that of a job, or "blocked".
+type Dependency struct{ Name, State string }
+
+// Blocked reports whether the job waits for one that has failed.
+func (j Job) Blocked() bool { return j.Waits != nil && j.Waits.BlockedBy != nil }
 
 // Active reports whether a wait for the job would block.
 func (j Job) Active() bool {
@@ -49,8 +68,8 @@ func (j Job) Returned() bool { return j.State == JobWaiting && j.Due != 0 }
 // CanBlock reports whether XQ.JOB can wait for a change of an ongoing job. Otherwise the caller must poll.
 func (j Job) CanBlock() bool { return j.State != JobScheduled && j.Revision != "" }
 
-// Ongoing reports whether the job is active or scheduled, so that its state will change without an operator.
-func (j Job) Ongoing() bool { return j.Active() || j.State == JobScheduled }
+// Ongoing reports whether the job is active, or scheduled and not blocked, so that its state will change without an operator.
+func (j Job) Ongoing() bool { return j.Active() || j.State == JobScheduled && !j.Blocked() }
 
 // ReceivedElsewhere reports whether ORNEW has found an entry that another group has received. The
 // group in the request is not a work queue yet, so its name may be wrong.
@@ -91,7 +110,24 @@ func jobIn(value any) Job {
 		Progress: optional[string](f["progress"]), Result: optional[string](f["result"]),
 		ResultDropped: f.Int("result-dropped") == 1, Failed: attemptsIn(f.Slice("earlier-attempts")),
 		DeadID: f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"), Name: f.Text("name"),
+		Waits: waitsIn(f),
 	}
+}
+
+func waitsIn(f redisconn.Fields) *Waits {
+	if f["after-group"] == nil {
+		return nil
+	}
+	w := &Waits{Group: f.Text("after-group"), Always: f.Int("always") == 1, Remaining: f.Int("remaining"), BlockedBy: optional[string](f["blocked-by"])}
+	for _, field := range f.Slice("fields") {
+		w.Fields = append(w.Fields, fmt.Sprint(field))
+	}
+	for _, item := range f.Slice("after") {
+		if pair, _ := item.([]any); len(pair) >= 2 {
+			w.After = append(w.After, Dependency{fmt.Sprint(pair[0]), fmt.Sprint(pair[1])})
+		}
+	}
+	return w
 }
 
 func optional[T any](field any) *T {

@@ -44,7 +44,11 @@ func (p *parser) readDocuments(inArrays bool) error {
 	for open := false; ; {
 		if d.More() && open == inArrays {
 			var value json.RawMessage
-			if err := d.Decode(&value); err != nil {
+			err := d.Decode(&value)
+			if _, isSyntax := errors.AsType[*json.SyntaxError](err); isSyntax && open && isBlank(d.Buffered()) {
+				err = errTruncatedArray
+			}
+			if err != nil {
 				return invalid(err)
 			}
 			fields, err := p.fieldsOf(string(value))
@@ -57,8 +61,6 @@ func (p *parser) readDocuments(inArrays bool) error {
 		switch token, err := d.Token(); {
 		case err == io.EOF && !open:
 			return nil
-		case err == io.EOF:
-			return invalid(errors.New("the array is truncated"))
 		case err != nil:
 			return invalid(err)
 		case !open && token != json.Delim('['):
@@ -66,6 +68,13 @@ func (p *parser) readDocuments(inArrays bool) error {
 		}
 		open = !open
 	}
+}
+
+var errTruncatedArray = errors.New("the array is truncated")
+
+func isBlank(buffered io.Reader) bool {
+	rest, _ := io.ReadAll(buffered) // it reads from memory
+	return len(bytes.Trim(rest, ", \t\r\n")) == 0
 }
 
 type lineCounter int

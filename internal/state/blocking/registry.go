@@ -197,7 +197,8 @@ func (r *Registry) Release(w *Waiter) {
 // keeps its queue position. Revise reports whether w has moved to other queues, in which case its former neighbors may have to follow.
 func (r *Registry) Revise(w *Waiter, want *Wait) (moved bool) {
 	moved = w.Addressed != want.Addressed || w.Exclusive != want.Exclusive
-	if !moved && w.Claim == want.Claim && w.MinIdle == want.MinIdle && w.Member == want.Member && w.AcceptsReleased == want.AcceptsReleased {
+	sameJob := w.Job == nil || w.Job.ID == want.Job.ID // a job that is awaited by name gets its ID later
+	if !moved && sameJob && w.Claim == want.Claim && w.MinIdle == want.MinIdle && w.Member == want.Member && w.AcceptsReleased == want.AcceptsReleased {
 		return false
 	}
 	if !w.reserved {
@@ -208,6 +209,9 @@ func (r *Registry) Revise(w *Waiter, want *Wait) (moved bool) {
 	}
 	w.Claim, w.MinIdle, w.Member, w.AcceptsReleased, w.PollAt = want.Claim, want.MinIdle, want.Member, want.AcceptsReleased, want.PollAt
 	w.Addressed, w.Exclusive = want.Addressed, want.Exclusive
+	if !sameJob {
+		w.Job.ID = want.Job.ID
+	}
 	if w.Claim {
 		r.joinClass(w)
 	}

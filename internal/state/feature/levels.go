@@ -135,5 +135,6 @@ const (
 	Attempts          = 9 // A job's record and its dead letter have its last failed attempts.
 	RetryReturned     = 9 // XQ.RETRY ends the delay of a job that was returned without an attempt.
 	Runnable          = 9 // XQ.INFO reports the jobs that could run.
+	Workflows         = 9 // A job can wait for other jobs, and XQ.JOB can block with NAME.
 	SizedSteps        = 9 // A step of maintenance has any length, each of its streams gets a part, and compaction keeps up with XADD.
 )

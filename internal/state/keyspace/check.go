@@ -137,6 +137,9 @@ func (k *Key) checkIn(d *DB) error {
 		if err := k.stream().checkIndex(); err != nil {
 			return fmt.Errorf("index of key %q: %w", k.Name(), err)
 		}
+		if err := k.stream().workflows.Check(); err != nil {
+			return err
+		}
 		if err := k.stream().checkQueues(); err != nil {
 			return fmt.Errorf("key %q: %w", k.Name(), err)
 		}

@@ -76,6 +76,7 @@
 //	index   header as encoded by package keyed, if the retention has its settings
 //	indexed  its blocks, length-prefixed; about 256 KiB per section
 //	trimmed  both parts of TrimmedBelow, unless it is zero; from feature level 8 on
+//	workflows  length-prefixed blocks of package workflow, from feature level 9 on; about 256 KiB per section
 //	and for each group, in byte order of the names:
 //	group   length of the name, name, header as encoded by package groups
 //	blocks  its blocks, length-prefixed; about 256 KiB per section

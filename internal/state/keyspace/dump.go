@@ -94,6 +94,8 @@ func (k *Key) level() uint32 {
 func (s *StreamValue) level() uint32 {
 	level := uint32(feature.First)
 	switch {
+	case s.workflows != nil:
+		level = feature.Workflows
 	case s.scheduled.HasDedup():
 		level = feature.ScheduleDedup
 	case !s.trimmedBelow.IsZero():

@@ -71,7 +71,7 @@ func (k *Key) stream() *StreamValue {
 }
 
 func (s *StreamValue) mayIdle() bool {
-	return s.AllPacked() && len(s.groups) == 0 && s.role == nil && s.index == nil && s.maintenanceAt == 0 && s.requestedAt == 0 && s.scheduled.Len()+s.names.Len() == 0
+	return s.AllPacked() && len(s.groups) == 0 && s.role == nil && s.index == nil && s.maintenanceAt == 0 && s.requestedAt == 0 && s.scheduled.Len()+s.names.Len() == 0 && s.workflows == nil
 }
 
 // activate gives an idle stream a StreamValue. No view may share the key.

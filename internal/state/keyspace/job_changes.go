@@ -22,7 +22,10 @@ func (st *State) ReportJobs() { st.jobs.enabled.Store(true) }
 func (o *JobObserver) Enabled() bool { return o != nil && o.enabled.Load() }
 
 // JobsChanged implements groups.Observer. A command calls it after it has deleted an entry other than by a trim.
-func (s *StreamValue) JobsChanged(from, to streams.ID) { s.db.jobsChanged(s.name, from, to) }
+func (s *StreamValue) JobsChanged(from, to streams.ID) {
+	s.ReviewDependencies(from, to)
+	s.db.jobsChanged(s.name, from, to)
+}
 
 func (d *DB) jobsChanged(stream string, from, to streams.ID) {
 	if d.state.jobs.Enabled() {
@@ -33,7 +36,7 @@ func (d *DB) jobsChanged(stream string, from, to streams.ID) {
 // reportTrimmed reports the entries that have left the head of the stream since it began with first.
 func (s *StreamValue) reportTrimmed(first streams.ID) {
 	switch {
-	case len(s.groups) == 0 || first.IsZero():
+	case len(s.groups) == 0 && s.workflows == nil || first.IsZero():
 	case s.Len() == 0:
 		s.JobsChanged(first, streams.MaxID)
 	case first.Less(s.FirstID()):

@@ -39,6 +39,9 @@ func (s *StreamValue) nextMaintenance() (ms int64, ok bool) {
 	if first := s.scheduled.First(); first != nil && (!ok || first.At < ms) {
 		ms, ok = max(first.At, 1), true
 	}
+	if at := s.nextForWorkflows(); at != 0 && (!ok || at < ms) {
+		ms, ok = at, true
+	}
 	if s.requestedAt != 0 && (!ok || s.requestedAt < ms) {
 		ms, ok = s.requestedAt, true
 	}
@@ -179,12 +182,15 @@ func (st *State) TimedStreams() (all []StreamName) {
 	return all
 }
 
-// ShiftTimes adds ms to the times of the stream's groups and idempotent IDs. now is the time after the shift.
+// ShiftTimes adds ms to the times of the stream's groups, idempotent IDs and cancellations. now is the time after the shift.
 func (s *StreamValue) ShiftTimes(ms, now int64) {
 	for _, g := range s.groups {
 		s.GroupForWrite([]byte(g.name)).Shift(ms)
 	}
 	s.ProducersForWrite().Shift(ms)
+	if s.workflows != nil {
+		s.workflows.Shift(ms)
+	}
 	s.requestedAt, s.freedAt = min(s.requestedAt, now), min(s.freedAt, now)
 	s.yielded = false
 	s.scheduleMaintenance()

@@ -84,7 +84,7 @@ func (st *State) noteStream(s *StreamValue) {
 func (st *State) noteGroup(s *StreamValue, g *heldGroup) {
 	if !g.noted {
 		g.noted = true
-		if st.jobs.Enabled() {
+		if st.jobs.Enabled() || s.workflows != nil {
 			g.group.Observe(s)
 		}
 		st.changes = append(st.changes, change{stream: s, group: g})
@@ -113,6 +113,12 @@ func (st *State) flushChanges() {
 			c.flushCollection()
 			continue
 		}
+		if c.group == nil && !c.stream.removed {
+			c.stream.reportTrimmed(c.firstID)
+			if c.stream.workflows != nil {
+				c.stream.endWorkflows()
+			}
+		}
 		delta := c.delta()
 		if delta != 0 {
 			c.stream.db.account(delta)
@@ -124,7 +130,6 @@ func (st *State) flushChanges() {
 			c.stream.Watch(nil, streams.PackEntries)
 			if !c.stream.removed {
 				c.stream.recount(c.stream.size)
-				c.stream.reportTrimmed(c.firstID)
 			}
 			if c.stream.mayIdle() {
 				st.cold = append(st.cold, c.stream)

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/internal/state/workflow"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -37,25 +38,26 @@ func Restore(r SectionReader) (*State, error) {
 // restorer builds a state from sections. Its fields are in the order in which the sections
 // fill them.
 type restorer struct {
-	st       *State
-	db       *DB
-	key      *Key     // the key whose value is being read
-	pos      position // position of key
-	head     wideKey  // placeholder for a string key until its value, which determines the layout, is read
-	stream   *StreamValue
-	group    *groups.Group // the last group of stream
-	index    *keyed.Loader // of stream
-	produced bool          // the stream's producers section was read
-	more     bool          // the header declares users, scripts or libraries
-	packs    bool          // the header declares packs; users, scripts and libraries may or may not be present
-	topics   bool          // the header declares topics; packs may or may not be present
-	blocks   bool          // the header declares shared packs; topics may or may not be present
-	hasModes bool          // the header declares modes; shared packs may or may not be present
-	twoPhase bool          // the header declares a Broadcast; modes may or may not be present
-	table    streams.PackTable
-	sections uint64 // read so far
-	keys     uint64
-	ended    bool
+	st        *State
+	db        *DB
+	key       *Key     // the key whose value is being read
+	pos       position // position of key
+	head      wideKey  // placeholder for a string key until its value, which determines the layout, is read
+	stream    *StreamValue
+	group     *groups.Group // the last group of stream
+	index     *keyed.Loader // of stream
+	workflows workflow.Loader
+	produced  bool // the stream's producers section was read
+	more      bool // the header declares users, scripts or libraries
+	packs     bool // the header declares packs; users, scripts and libraries may or may not be present
+	topics    bool // the header declares topics; packs may or may not be present
+	blocks    bool // the header declares shared packs; topics may or may not be present
+	hasModes  bool // the header declares modes; shared packs may or may not be present
+	twoPhase  bool // the header declares a Broadcast; modes may or may not be present
+	table     streams.PackTable
+	sections  uint64 // read so far
+	keys      uint64
+	ended     bool
 }
 
 // corrupt wraps err in ErrCorrupt and adds the position in the snapshot, which only the restorer knows.
@@ -133,6 +135,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return eachPart(body, rs.indexed)
 	case sectionTrimmed:
 		return rs.trimmed(body)
+	case sectionWorkflows:
+		return eachPart(body, rs.workflowBlock)
 	case sectionGroup:
 		return rs.newGroup(body)
 	case sectionBlocks:

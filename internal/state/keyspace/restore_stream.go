@@ -7,6 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyed"
+	"github.com/millrace-io/millrace/internal/state/workflow"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -21,6 +22,7 @@ func (rs *restorer) newStream(body []byte) error {
 	}
 	k.wide().stream = &StreamValue{Stream: s, db: rs.db, name: k.Name(), epoch: rs.st.epoch, producers: idmp.New(idmp.DefaultLimits)}
 	rs.stream, rs.group, rs.index, rs.produced = k.stream(), nil, nil, false
+	rs.workflows = workflow.Loader{}
 	return nil
 }
 
@@ -171,7 +173,7 @@ func (rs *restorer) endParts() error {
 }
 
 // endStream checks that the stream is complete and counts its memory.
-func (rs *restorer) endStream() error {
+func (rs *restorer) endStream() (err error) {
 	if err := rs.endParts(); err != nil {
 		return err
 	}
@@ -179,6 +181,9 @@ func (rs *restorer) endStream() error {
 		return err
 	}
 	s := rs.stream
+	if s.workflows, err = rs.workflows.Finish(); err != nil {
+		return err
+	}
 	for _, g := range s.groups {
 		g.bytes = g.memory()
 		s.groupBytes += g.bytes

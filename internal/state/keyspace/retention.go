@@ -93,6 +93,7 @@ func (s *StreamValue) Scheduled() *scheduled.Entries { return &s.scheduled }
 func (s *StreamValue) Schedule(e *scheduled.Entry) {
 	s.assertWritable()
 	s.scheduled.Set(e)
+	s.NameChanged(e.Name)
 	s.scheduleMaintenance()
 	s.db.state.noteStream(s)
 	s.db.state.changed = true
@@ -104,6 +105,7 @@ func (s *StreamValue) Cancel(entry string) bool {
 	if !s.scheduled.Remove(entry) {
 		return false
 	}
+	s.NameChanged(entry)
 	s.scheduleMaintenance()
 	s.db.state.noteStream(s)
 	s.db.state.changed = true

@@ -42,11 +42,12 @@ const (
 	sectionIndexed
 	sectionScarce
 	sectionTrimmed
+	sectionWorkflows
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed", "scarce", "trimmed"}
-	if kind < sectionHeader || kind > sectionTrimmed {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed", "scarce", "trimmed", "workflows"}
+	if kind < sectionHeader || kind > sectionWorkflows {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]

@@ -183,6 +183,12 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 	if err == nil {
 		err = s.trimmed(v)
 	}
+	if err == nil {
+		err = v.workflows.ForEachBlock(func(block []byte) error { return s.gather(sectionWorkflows, block) })
+	}
+	if err == nil {
+		err = s.flush()
+	}
 	if err != nil {
 		return err
 	}

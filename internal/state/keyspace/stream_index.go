@@ -18,18 +18,31 @@ func (s *StreamValue) Delete(id streams.ID) bool { return s.unindexIf(s.Stream.D
 // Drop is streams.Stream.Drop.
 func (s *StreamValue) Drop(id streams.ID) bool { return s.unindexIf(s.Stream.Drop(id), id) }
 
+// DropCompacted is streams.DropAll, for entries that have left the index already.
+func (s *StreamValue) DropCompacted(ids []streams.ID) {
+	streams.DropAll(s.Stream, ids)
+	for _, id := range ids {
+		s.noteDeleted(id, id)
+	}
+}
+
 func (s *StreamValue) unindexIf(deleted bool, id streams.ID) bool {
 	if deleted && s.index != nil {
 		s.index.Remove(id)
+	}
+	if deleted {
+		s.noteDeleted(id, id)
 	}
 	return deleted
 }
 
 // DropPack is streams.Stream.DropPack.
 func (s *StreamValue) DropPack(first streams.ID) {
+	last := s.PacksBetween(first, first)[0].Last
 	if s.index != nil {
-		s.index.RemoveRange(first, s.PacksBetween(first, first)[0].Last)
+		s.index.RemoveRange(first, last)
 	}
+	s.noteDeleted(first, last)
 	s.Stream.DropPack(first)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/internal/state/workflow"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -27,6 +28,8 @@ type StreamValue struct {
 	role          *topicRole   // nil unless the stream is part of a topic
 	scheduled     scheduled.Entries
 	names         groups.JobNames // of the unfinished jobs that schedules have added
+	workflows     *workflow.Graph // nil unless jobs wait for others, or were cancelled while they did
+	unreviewed    []idRange       // see ReviewDependencies; empty between commands
 	index         *keyed.Index    // nil without UNIQUEBY and COMPACTBY
 	trimmedBelow  streams.ID      // see TrimmedBelow
 	requestedAt   int64           // see RequestMaintenance; may differ between replicas
@@ -71,12 +74,13 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
 		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), names: s.names.Clone(),
 		index: s.index.Clone(), trimmedBelow: s.trimmedBelow, requestedAt: s.requestedAt, freedAt: s.freedAt,
-		unordered: s.unordered, hasQueue: s.hasQueue, yielded: s.yielded,
+		unordered: s.unordered, hasQueue: s.hasQueue, yielded: s.yielded, workflows: s.workflows.Clone(),
 	}
 }
 
 func (s *StreamValue) memory() int64 {
 	n := streamOverhead + s.Stream.Bytes() + s.producers.Bytes() + s.scheduled.Bytes() + s.names.Bytes() + s.index.Bytes() + s.role.memory() + 8*int64(cap(s.groups))
+	n += s.workflows.Bytes()
 	if s.maintenanceAt != 0 {
 		n += maintenanceOverhead
 	}
@@ -183,6 +187,7 @@ func (s *StreamValue) CreateGroup(name []byte, group *groups.Group) {
 	s.groups, s.noneParked = slices.Insert(s.groups, i, g), false
 	s.hasQueue = s.hasQueue || group.Policy().Queue()
 	s.CloseJobs(group.LastID())
+	s.noteGroupDeleted(g.name, streams.ID{})
 	s.db.state.changed = true
 	s.db.state.noteGroup(s, g)
 	s.db.state.noteStream(s)
@@ -198,6 +203,7 @@ func (s *StreamValue) DropGroup(name []byte) bool {
 	g := s.groups[i]
 	s.JobsChanged(streams.MinID, streams.MaxID)
 	s.CloseJobs(streams.MaxID)
+	s.noteGroupDeleted(g.name, s.LastID())
 	s.db.account(-g.bytes)
 	s.groupBytes -= g.bytes
 	if g.epoch == s.epoch {

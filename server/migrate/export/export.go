@@ -46,6 +46,7 @@ const (
 	lostQueueSettings
 	lostQueues
 	lostScheduled
+	lostWaiting
 	lostProducers
 	lostRelease
 	lostUsers
@@ -80,6 +81,7 @@ func (l Loss) String() string {
 		lostParked:          "parked jobs, which become ordinary pending entries",
 		lostDeletedKeys:     "replaced entries whose key was deleted by XDEL or a trim, and would otherwise get a value again",
 		lostScheduled:       "scheduled entries",
+		lostWaiting:         "jobs that wait for other jobs, and will never run",
 		lostProducers:       "streams that lose idempotent producer IDs",
 		lostRelease:         fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
 		lostModes:           "unsharded databases, whose mode must be set again before an import",

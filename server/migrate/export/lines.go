@@ -80,6 +80,7 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 		s, _ := k.Stream()
 		of := settingsOf(s, l.now)
 		l.stream(l.withoutQueues(s, of), of, l.entriesOfStream(s))
+		l.workflows(s.Workflows())
 	}
 	_, err := l.to.Write(nil)
 	return err

@@ -24,6 +24,7 @@ type partialKey struct {
 	scores    []float64
 	deadlines []int64 // expiry times of hash fields
 	stream    partialStream
+	workflows partialWorkflows
 }
 
 func newPartialKey(first *line) *partialKey {
@@ -32,7 +33,7 @@ func newPartialKey(first *line) *partialKey {
 
 func kindOf(l *line) string {
 	switch l.Type {
-	case "entry", "group", "pending", "scheduled":
+	case "entry", "group", "pending", "scheduled", "dependency", "waiting":
 		return "stream"
 	}
 	return l.Type

@@ -10,6 +10,7 @@ import (
 	"hash/maphash"
 	"io"
 	"math"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -114,8 +115,13 @@ func (c *converter) convert(l *line) error {
 		}
 		c.key = newPartialKey(l)
 	}
-	err := c.key.add(l)
-	for _, command := range l.commands() {
+	waiting, err := c.key.workflows.add(l)
+	err = cmp.Or(c.key.add(l), err)
+	all := l.commands()
+	if waiting != nil {
+		all = append(all, waiting)
+	}
+	for _, command := range all {
 		if err == nil {
 			err = c.later(int(l.DB), command)
 		}
@@ -158,10 +164,11 @@ type line struct {
 	Length                               *nonNegative
 	Key, Value, Field, Member, Score     jsonbytes.Text
 	Group, Consumer, Name, Source        jsonbytes.Text
-	Cron, TZ                             jsonbytes.Text
+	Cron, TZ, State, Result              jsonbytes.Text
 	Fields                               jsonbytes.Fields
 	Settings                             words
-	Paused, Dedup                        bool
+	After                                names
+	Paused, Dedup, Always                bool
 	PausedUntil                          nonNegative `json:"paused_until"`
 	ID                                   *entryID
 	LastID                               *entryID `json:"last_id"`
@@ -185,10 +192,8 @@ func parseLine(text []byte) (*line, error) {
 	switch {
 	case isSyntax || errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, fmt.Errorf("expected one complete JSON object on each line: %w", err)
-	case isType && strings.EqualFold(wrongType.Field, "paused"):
-		return nil, errors.New(`"paused" must be true or false`)
-	case isType && strings.EqualFold(wrongType.Field, "dedup"):
-		return nil, errors.New(`"dedup" must be true or false`)
+	case isType && wrongType.Type.Kind() == reflect.Bool:
+		return nil, fmt.Errorf("%q must be true or false", strings.ToLower(wrongType.Field))
 	case isType:
 		return nil, errors.New(`expected a JSON object whose "type" is a string`)
 	case err != nil:
@@ -205,6 +210,7 @@ var requiredMembers = map[string][]string{
 	"zset": {"key", "member", "score"}, "stream": {"key", "last_id"}, "entry": {"key", "id", "fields"},
 	"group": {"key", "group", "last_delivered_id"}, "pending": {"key", "group", "id"},
 	"scheduled": {"key", "name", "at", "fields"}, "library": {"source"},
+	"dependency": {"key", "group", "name", "state"}, "waiting": {"key", "group", "name", "after", "fields"},
 }
 
 // check verifies that a line has the members that its type requires, and that its numbers are plausible.
@@ -275,6 +281,7 @@ func (l *line) missing(required []string) string {
 		{"key", l.Key != nil}, {"value", l.Value != nil}, {"field", l.Field != nil}, {"member", l.Member != nil}, {"score", l.Score != nil},
 		{"id", l.ID != nil}, {"last_id", l.LastID != nil}, {"last_delivered_id", l.LastDeliveredID != nil}, {"fields", l.Fields != nil},
 		{"group", l.Group != nil}, {"name", l.Name != nil}, {"at", l.At != 0 || l.Cron != nil}, {"source", l.Source != nil},
+		{"state", l.State != nil}, {"after", l.After != nil},
 	} {
 		if !m.present && slices.Contains(required, m.name) {
 			return m.name

@@ -38,6 +38,7 @@ func (f *redisFile) library(_, source string) {
 func (f *redisFile) key(database int, k *keyspace.Key) error {
 	if s, err := k.Stream(); err == nil {
 		plain := f.withoutQueues(s, settings{})
+		f.Losses[lostWaiting] += s.Workflows().Len()
 		f.loseSettings(database, k.Name(), plain, settingsOf(s, f.now))
 		return f.file.Stream(database, []byte(k.Name()), k.Deadline(), f.stream(plain), f.entriesOfStream(s).all)
 	}

@@ -176,6 +176,9 @@ func (c *targetCheck) extras(k *rdb.FileKey, all *Extras) {
 	if slices.ContainsFunc(extras, func(e command) bool { return isScheduled(e) && e.word(3) == "DEDUP" }) {
 		c.dedup(name)
 	}
+	if slices.ContainsFunc(extras, func(e command) bool { return isScheduled(e) && e.word(3) == "AFTER" }) {
+		c.waiting(name)
+	}
 	for _, e := range extras {
 		if !isScheduled(e) {
 			c.probe(name, append(e.call(), invalid))
@@ -193,6 +196,17 @@ func (c *targetCheck) dedup(name string) {
 		if errcode.IsBelowLevel(err) || errcode.Is(err, errcode.Syntax) {
 			return fmt.Errorf(`the scheduled entries of %.200q with "dedup" need Millrace %s at feature level %d: %w`,
 				name, feature.VersionOf(feature.ScheduleDedup), feature.ScheduleDedup, err)
+		}
+		return nil
+	})
+}
+
+// waiting checks that the node accepts XQ.SCHEDULE with AFTER. The reserved field makes the command invalid.
+func (c *targetCheck) waiting(name string) {
+	c.send(call{"XQ.SCHEDULE", name, "", "AFTER", "", 1, "", "*", "after:", ""}, func(_ any, err error) error {
+		if errcode.IsBelowLevel(err) || errcode.Is(err, errcode.Syntax) {
+			return fmt.Errorf("the waiting jobs of %.200q need Millrace %s at feature level %d: %w",
+				name, feature.VersionOf(feature.Workflows), feature.Workflows, err)
 		}
 		return nil
 	})

@@ -115,6 +115,10 @@ var checks = []check{
 		return when(w.Parked > 0, "has "+display.Count(w.Parked, "parked job", "parked jobs"),
 			"They failed permanently. Retry or cancel them in the console or with millrace job, or set DEADLETTER to move them to a dead-letter queue.")
 	})},
+	{"jobs-blocked", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.Blocked > 0, "has "+display.Count(w.Blocked, "job that is", "jobs that are")+" blocked by a failed dependency",
+			"List them with millrace job list --state scheduled. Retry or redrive the dependency, or retry the blocked job to run it anyway, or cancel it.")
+	})},
 	{"retention-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs",
 			"The stream grows until they finish. Start or add workers, and retry parked jobs. REFUSE limits the backlog. "+

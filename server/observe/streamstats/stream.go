@@ -72,7 +72,7 @@ func (r *streamReporter) stream(c chosenStream) stats.Stream {
 	s, _ := c.key.Stream()
 	f := stats.Stream{Database: c.db, Name: c.key.Name(), Length: s.Len(), Added: c.added, AddedEver: s.EntriesAdded(), Bytes: s.EntryBytes(), OnDisk: s.Packed().Entries, BytesOnDisk: s.Packed().Bytes, LastOnDisk: s.LastPacked().Ms,
 		First: s.FirstID().Ms, Groups: s.NumGroups(), Level: c.view.Level(),
-		Scheduled: s.Scheduled().Len(), Settings: commands.RetentionArgs(s.Retention())}
+		Scheduled: s.NumScheduled(), Settings: commands.RetentionArgs(s.Retention())}
 	if x := s.Index(); x != nil {
 		f.Keys = new(stats.Keys(x.Stats(s.Stream)))
 	}

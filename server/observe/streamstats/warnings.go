@@ -15,7 +15,7 @@ import (
 // maxGroupWarnings limits the groups that GroupWarnings returns.
 const maxGroupWarnings = 100
 
-// GroupWarnings returns the first groups that have parked entries, need a higher feature level, or hinder
+// GroupWarnings returns the first groups that have parked or blocked jobs, need a higher feature level, or hinder
 // retention, UNIQUEBY or COMPACTBY, and the streams whose retention deletes everything or nothing.
 func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) {
 	last := stats.GroupWarning{Database: keyspace.MaxDatabases} // later streams are not needed
@@ -74,6 +74,9 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		report(name, w)
 		return true
 	})
+	for group, waiting := range s.Workflows().Groups() {
+		report(group, stats.GroupWarning{Blocked: waiting.Blocked})
+	}
 	if x := s.Index(); x != nil && x.Unique {
 		group, filters := s.FiltersBesides(x.UniqueBy)
 		report(group, stats.GroupWarning{DisablesUnique: filters})

@@ -83,5 +83,5 @@ func planLatest(c *call) (*scatter, error) {
 
 // shardOfJob returns the shard for XQ.JOB. A name can be in any shard.
 func shardOfJob(t *resolved, _ *commands.Command, args [][]byte) (shard int, ok bool) {
-	return t.ShardOfID(parseID(args[3])), !commands.EqualFold(args[3], "name")
+	return t.ShardOfID(parseID(args[3])), !commands.EqualFold(args[3], "name") || len(args) > 6 // any shard rejects BLOCK with NAME
 }

@@ -1,0 +1,90 @@
+package workflow
+
+import "github.com/millrace-io/millrace/internal/state/trees"
+
+// A job that is cancelled before it has an entry has no record in a group. Its record here keeps the name
+// taken, so that adding a workflow again does not revive it.
+
+// maxRecordBytes limits the records of a stream. It is part of the replicated behavior.
+const maxRecordBytes = 64 << 20
+
+type record struct {
+	name      string
+	at, until int64 // in Unix ms, less records.offset
+}
+
+func (r record) size() int64 { return int64(recordOverhead + len(r.name)) }
+
+type records struct {
+	byName trees.Map[record]
+	byEnd  *trees.Tree[record]
+	offset int64 // so that Shift need not visit the records
+	bytes  int64
+}
+
+func newRecords() records {
+	return records{byEnd: trees.New(func(a, b record) bool { return a.until < b.until || a.until == b.until && a.name < b.name })}
+}
+
+func (rs *records) clone() records {
+	return records{*trees.CopyMap(&rs.byName), trees.Copy(rs.byEnd), rs.offset, rs.bytes}
+}
+
+func (rs *records) add(r record) {
+	trees.OfMap(&rs.byName).Set(r.name, r)
+	trees.Of(rs.byEnd).Set(r)
+	rs.bytes += r.size()
+}
+
+// Record records that a job was cancelled. At the limit, it drops the records that end first.
+func (w *Graph) Record(name, group string, h Host) {
+	w.Forget(name)
+	now, until := h.Cancellation(group)
+	w.records.add(record{name, now - w.records.offset, until - w.records.offset})
+	for w.records.bytes > maxRecordBytes {
+		w.forgetFirst()
+	}
+	h.Changed(name)
+}
+
+// CancelledAt returns when a job was cancelled, if its record has not expired.
+func (w *Graph) CancelledAt(name string, now int64) (at int64, ok bool) {
+	if w == nil {
+		return 0, false
+	}
+	r, ok := trees.OfMap(&w.records.byName).Get(name)
+	return r.at + w.records.offset, ok && now < r.until+w.records.offset
+}
+
+// Forget removes the record of a name, if there is one.
+func (w *Graph) Forget(name string) {
+	if r, ok := trees.OfMap(&w.records.byName).Delete(name); ok {
+		trees.Of(w.records.byEnd).Delete(r)
+		w.records.bytes -= r.size()
+	}
+}
+
+func (w *Graph) forgetFirst() {
+	first, _ := trees.Of(w.records.byEnd).Min()
+	w.Forget(first.name)
+}
+
+// NextExpiry returns when the first record ends, in Unix ms, or 0 if there is none.
+func (w *Graph) NextExpiry() int64 {
+	if w == nil || w.records.bytes == 0 {
+		return 0
+	}
+	first, _ := trees.Of(w.records.byEnd).Min()
+	return max(first.until+w.records.offset, 1)
+}
+
+// Expire drops at most limit records that have ended, and returns their number.
+func (w *Graph) Expire(now int64, limit int) (dropped int) {
+	for ; dropped < limit && w.records.bytes > 0 && w.NextExpiry() <= now; dropped++ {
+		w.forgetFirst()
+	}
+	return dropped
+}
+
+// Shift adds ms to the times of the records.
+func (w *Graph) Shift(ms int64) { w.records.offset += ms }
