@@ -61,6 +61,9 @@ type Job struct {
 	ResultDropped bool   // the job is done, but its result could not be stored, usually because it was too large
 	DeadID        string // the entry ID of the dead letter
 	RedrivenAs    string // the ID of the new job, if a redrive could not keep the ID
+	// Remaining is the number of jobs for which a scheduled job still waits. BlockedBy names one that has failed.
+	Remaining int
+	BlockedBy string
 }
 
 // Counts are the numbers of a group's jobs by state.
@@ -78,6 +81,8 @@ type JobError struct{ Job Job }
 func (e *JobError) Error() string {
 	text := fmt.Sprintf("the job is %s", e.Job.State)
 	switch {
+	case e.Job.BlockedBy != "":
+		return fmt.Sprintf("the job is blocked: its dependency %s has failed", e.Job.BlockedBy)
 	case e.Job.State == JobUnknown:
 		return text + ": it does not exist, was cancelled before it was due, its queue was deleted, or the group's History does not cover when it finished"
 	case e.Job.Error != "":

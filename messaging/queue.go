@@ -61,8 +61,8 @@ func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 }
 
 // Wait blocks until a job is done or ctx is done, and returns the job's status. It follows a job that
-// was redriven. If the job is dead, parked, cancelled or unknown, the error is a *JobError. A job
-// becomes unknown if its queue is deleted.
+// was redriven. If the job is dead, parked, cancelled, unknown or blocked by a failed dependency, the error
+// is a *JobError. A job becomes unknown if its queue is deleted.
 func (q *Queue) Wait(ctx context.Context, id string) (Job, error) {
 	b, err := q.broker()
 	if err != nil {
@@ -75,6 +75,8 @@ func (q *Queue) Wait(ctx context.Context, id string) (Job, error) {
 		switch {
 		case Classify(err) == Hopeless:
 			return Job{}, err
+		case job.BlockedBy != "", job.State == JobCancelled: // also before the first worker
+			return Job{}, &JobError{Job: job}
 		case errors.Is(err, ErrNoHistory):
 			return Job{}, fmt.Errorf("%w; %w", &JobError{Job: job}, err)
 		case errors.Is(err, ErrNoQueue):

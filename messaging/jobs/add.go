@@ -79,20 +79,25 @@ func (q *Queue) add(ctx context.Context, name string, data any, options []Option
 	if q.name == "" {
 		return "", messaging.Permanent(errNoName)
 	}
-	if q.middleware == nil {
-		return q.send(ctx, q.entry(name, encoded, &o), &o)
-	}
-	send := func(ctx context.Context, m messaging.Message) (err error) {
+	err = q.throughMiddleware(ctx, name, o.Key, encoded, func(ctx context.Context, headers map[string]string) (err error) {
 		e := q.entry(name, encoded, &o)
 		if !o.recurs() {
-			e.Fields = appendHeaders(e.Fields, m.Headers)
+			e.Fields = appendHeaders(e.Fields, headers)
 		}
 		id, err = q.send(ctx, e, &o)
 		return err
-	}
-	m := messaging.Message{Topic: q.name, Key: o.Key, Value: encoded, Headers: map[string]string{fieldType: name}}
-	err = messaging.Chain(send, *q.middleware...)(marks.WithJobType(ctx, name), m)
+	})
 	return id, err
+}
+
+// throughMiddleware calls send with the headers that the queue's middleware adds to a job.
+func (q *Queue) throughMiddleware(ctx context.Context, name, key string, encoded []byte, send func(context.Context, map[string]string) error) error {
+	if q.middleware == nil {
+		return send(ctx, nil)
+	}
+	m := messaging.Message{Topic: q.name, Key: key, Value: encoded, Headers: map[string]string{fieldType: name}}
+	last := func(ctx context.Context, m messaging.Message) error { return send(ctx, m.Headers) }
+	return messaging.Chain(last, *q.middleware...)(marks.WithJobType(ctx, name), m)
 }
 
 // appendHeaders appends the headers whose names the format of jobs does not use.

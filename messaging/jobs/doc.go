@@ -1,5 +1,5 @@
 // Package jobs runs typed background jobs on Millrace, with retries, delays, cron schedules,
-// uniqueness and results. See docs/build/go.md for an introduction, and docs/reference/typed-jobs.md.
+// uniqueness, results and workflows. See docs/build/go.md for an introduction, and docs/reference/typed-jobs.md.
 //
 // A Type names a kind of job, its data and its result. A Queue holds jobs of any number of types, and
 // Worker runs them with a messaging.Consumer. A handler controls retries with messaging.Permanent,
@@ -12,6 +12,9 @@
 //	key       optional; jobs with the same key run in order
 //	unique    optional; the type, a space, and Options.Unique
 //	priority  optional; 1 to 255
+//
+// A Workflow adds jobs that wait for others. The server gives each a field for every dependency, whose name
+// has the type of that step (dependencies.go).
 //
 // Results are JSON too. The consumer group is "workers", and the IDMP producer of Options.ID is "jobs".
 //

@@ -49,7 +49,8 @@ func NewQueue(b *millrace.Broker, name string) *Queue {
 
 // SetMiddleware wraps each Add, with its retries. Call it before first use. Middleware receives the job
 // as a message with the header "type". Headers that it adds, such as a trace context, become fields of
-// the job, unless that is recurring. Other changes are ignored.
+// the job, unless that is recurring. Other changes are ignored. For a Workflow, middleware receives the last
+// step, and all steps get the headers.
 func (q *Queue) SetMiddleware(outermostFirst ...messaging.Middleware) { q.middleware = &outermostFirst }
 
 // Broker returns the queue's broker, for example to configure its retention.

@@ -27,7 +27,7 @@ type None = struct{}
 // to store or could not be encoded.
 var ErrResultDropped = messaging.ErrResultDropped
 
-// Result blocks until a job is done or ctx is done. If the job is dead, parked, cancelled or unknown,
+// Result blocks until a job is done or ctx is done. If the job is dead, parked, cancelled, unknown or blocked,
 // the error is a *messaging.JobError. A job without a result has the zero value.
 func (t Type[In, Out]) Result(ctx context.Context, q *Queue, id string) (result Out, err error) {
 	job, err := q.status.Wait(ctx, id)

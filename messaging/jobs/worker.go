@@ -132,7 +132,7 @@ func (hs handlers) handle(ctx context.Context, m messaging.Message) error {
 		return messaging.RetryAfter(messaging.Unavailable(fmt.Errorf("this worker has no handler for the job type %q", name)), delay)
 	}
 	info := Info{ID: messaging.JobID(ctx), Type: name, Key: m.Key, Attempt: m.Attempt}
-	return h.handle(context.WithValue(marks.WithJobType(ctx, name), infoKey{}, info), m)
+	return h.handle(context.WithValue(marks.WithJobType(ctx, name), currentKey{}, currentJob{info, m.Headers}), m)
 }
 
 // typeOf returns the type of a job. An entry without the field data has no headers, and so no type.
@@ -146,10 +146,16 @@ type Info struct {
 	Attempt int // from 1
 }
 
-type infoKey struct{}
+type currentKey struct{}
+
+// currentJob is the value of currentKey in a handler's context.
+type currentJob struct {
+	Info
+	headers map[string]string
+}
 
 // Current returns the job of a handler's context. Outside a handler, it returns the zero value.
 func Current(ctx context.Context) Info {
-	info, _ := ctx.Value(infoKey{}).(Info)
-	return info
+	current, _ := ctx.Value(currentKey{}).(currentJob)
+	return current.Info
 }

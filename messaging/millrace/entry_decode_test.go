@@ -155,7 +155,7 @@ func TestBytesOfAPlainEntryAreNotBase64(t *testing.T) {
 func TestUndecodablePlainEntryNamesTheWrongField(t *testing.T) {
 	for _, text := range []string{"", "many", "1.5", "true", `"1"`, "1 2", "256"} {
 		_, err := decodeAs[struct{ Cents, Tries uint8 }](plainEntry("cents", "150", "tries", text))
-		if messaging.Classify(err) != messaging.Hopeless || !strings.Contains(fmt.Sprint(err), "Tries") {
+		if messaging.Classify(err) != messaging.Hopeless || !strings.Contains(fmt.Sprint(err), "field .tries ") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

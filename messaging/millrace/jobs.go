@@ -1,6 +1,7 @@
 package millrace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +59,7 @@ var errEarly = fmt.Errorf("%w yet", messaging.ErrNoQueue)
 // errReceived is errEarly for a job that another group has received. The state is then scheduled.
 var errReceived = fmt.Errorf("%w, and another group has received the job", errEarly)
 
-// findJob looks up a job by its entry ID, with the given options, or else by its name.
+// findJob looks up a job by its entry ID, or else by its name. The options make it block.
 func (b *Broker) findJob(ctx context.Context, topic, group, id string, options ...any) (messaging.Job, error) {
 	if err := b.checkLevel(ctx); err != nil {
 		return messaging.Job{}, err
@@ -69,11 +70,19 @@ func (b *Broker) findJob(ctx context.Context, topic, group, id string, options .
 			return job, err
 		}
 	}
-	job, err := b.askJob(ctx, []any{"XQ.JOB", topic, group, "NAME", id}, nil)
+	byName := []any{"XQ.JOB", topic, group, "NAME", id}
+	job, err := b.askJob(ctx, byName, nil)
+	if err == nil && options != nil && waitsForOthers(job) { // so this is no topic, and no server of 0.8.0: those cannot block
+		job, err = b.askJob(ctx, byName, options)
+	}
 	if job.State == messaging.JobUnknown {
 		job.ID = id
 	}
 	return job, err
+}
+
+func waitsForOthers(job messaging.Job) bool {
+	return job.State == messaging.JobScheduled && job.Due.IsZero() && job.BlockedBy == ""
 }
 
 // askJob runs XQ.JOB with the options for blocking, if any, and otherwise with ORNEW.
@@ -97,6 +106,12 @@ func jobOf(reply *redis.Cmd) (messaging.Job, error) {
 	job := messaging.Job{
 		ID: j.ID, State: messaging.JobState(j.State), Consumer: j.Consumer, Due: optionalTime(j.Due), Finished: optionalTime(j.Finished),
 		Error: j.Error, ResultDropped: j.ResultDropped, DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
+	}
+	if j.Waits != nil {
+		job.Remaining = int(j.Waits.Remaining)
+	}
+	if j.Blocked() {
+		job.BlockedBy = cmp.Or(*j.Waits.BlockedBy, `""`)
 	}
 	if j.Attempts != nil {
 		job.Attempts = int(*j.Attempts)

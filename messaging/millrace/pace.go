@@ -13,7 +13,7 @@ const (
 	paceLate = 2 * time.Second
 )
 
-// pace spaces the lookups of all waits for scheduled jobs, for which the server cannot block.
+// pace spaces the lookups of all waits for scheduled jobs that do not block in the server.
 type pace struct {
 	mu     sync.Mutex
 	latest time.Time

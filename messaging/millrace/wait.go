@@ -70,7 +70,8 @@ func (b *Broker) AwaitJob(ctx context.Context, topic, group, id string) (messagi
 	case <-ctx.Done():
 		return messaging.Job{}, context.Cause(ctx)
 	}
-	if job.State == messaging.JobScheduled {
+	hasWaited := err == nil && options != nil && waitsForOthers(job)
+	if job.State == messaging.JobScheduled && job.BlockedBy == "" && !hasWaited {
 		syncx.Sleep(ctx, b.waits.scheduled.pause(job.Due))
 	}
 	switch {
