@@ -12,7 +12,7 @@ import (
 )
 
 // bullMQPackages are the newest major versions. The other cases keep the BullMQ of the compatibility tests.
-var bullMQPackages = []string{"bullmq@6.9.0", "ioredis@6.2.0"}
+var bullMQPackages = []string{"bullmq@6.9.14", "ioredis@6.2.0"}
 
 // celeryPools are the candidates for Celery's best rate. The pool solo ignores the concurrency,
 // and gevent is half as fast as these.
@@ -25,7 +25,12 @@ func workerCases() []*testCase {
 		name: "workers/node", title: "Node.js worker against BullMQ: empty handlers, concurrency 50, fsync always",
 		mode: always, peers: []kind{redis}, fresh: true,
 		metrics: []metric{{unit: "jobs/s", goal: 3}},
-		measure: (*job).nodeWorker,
+		measure: func(j *job) ([]float64, error) { return j.nodeRates("clients/node/test/speed.mjs", 50_000) },
+	}, {
+		name: "workers/workflows", title: "Node.js workflows against BullMQ's flows: one at a time, concurrency 50, fsync always",
+		mode: always, peers: []kind{redis}, fresh: true,
+		metrics: []metric{{name: "fan-in of 1,000", unit: "jobs/s", goal: 2}, {name: "chain of 100", unit: "jobs/s"}},
+		measure: func(j *job) ([]float64, error) { return j.nodeRates("bench/clients/workflows.mjs", 20_000) },
 	}, {
 		name: "workers/python", title: "Python worker against Celery's fastest pool: empty handlers, concurrency 50, fsync always",
 		mode: always, peers: []kind{redis}, fresh: true,
@@ -34,7 +39,8 @@ func workerCases() []*testCase {
 	}}
 }
 
-func (j *job) nodeWorker() ([]float64, error) {
+// nodeRates runs a program of the module with the Node package, or with BullMQ on a peer.
+func (j *job) nodeRates(path string, jobs int) ([]float64, error) {
 	module, err := moduleDir()
 	if err != nil {
 		return nil, err
@@ -43,14 +49,14 @@ func (j *job) nodeWorker() ([]float64, error) {
 	if _, err := os.Stat(ours); err != nil {
 		return nil, fmt.Errorf("clients/node is %w: run clients/install", errNotInstalled)
 	}
-	program := filepath.Join(module, "clients/node/test/speed.mjs")
+	program := filepath.Join(module, path)
 	if j.kind == millrace {
-		return j.workerRates(exec.Command("node", program, ours), 50_000)
+		return j.workerRates(exec.Command("node", program, ours), jobs)
 	}
 	if program, err = j.bench.besideBullMQ(program); err != nil {
 		return nil, err
 	}
-	return j.workerRates(exec.Command("node", program, "bullmq"), 50_000)
+	return j.workerRates(exec.Command("node", program, "bullmq"), jobs)
 }
 
 // besideBullMQ returns a copy of a program, in a directory where it can import bullMQPackages.

@@ -72,6 +72,10 @@ func searches() ([]search, error) {
 		}},
 		{"damaged packs", []test{{pkgDir: "integration/damage", run: "^TestOperator", args: "-seed=% -seeds=10"}}},
 		{"conservation of jobs", []test{{pkgDir: "integration/sim", run: "^TestJobsAreConserved$", args: "-seed=% -job-steps=3000"}}},
+		{"workflows", []test{
+			{pkgDir: "integration/settings", run: "^TestWorkflows", args: "-seed=% -seeds=4"},
+			{pkgDir: "integration/sim", run: "^TestWorkflows", args: "-seed=%"},
+		}},
 		{"keyed streams", []test{
 			{pkgDir: "integration/sim", run: "^TestKeyed", args: "-seed=% -job-steps=2000"},
 			{pkgDir: "internal/state/keyed", run: "^TestIndexAgreesWithModel$", args: "-seed=%"},

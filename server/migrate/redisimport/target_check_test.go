@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/migrate/redisimport"
 )
 
@@ -190,6 +192,28 @@ func TestLinesRestoreDedup(t *testing.T) {
 	}
 }
 
+func TestLinesRestoreWorkflows(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program")
+	n := newTarget(t)
+	n.do("XQ.SCHEDULE flow first AFTER g 0 * f v; XQ.SCHEDULE flow next AFTER g 1 first * f v")
+	waittest.Until(t, "the first job is added", func() bool { return n.do("XLEN flow") == "1\n" })
+	n.do("XGROUP CREATE flow g 0; XQ.SET flow GROUP g ACKWAIT 60000 HISTORY 60000 DEADLETTER 3 {flow}.dead")
+	must.OK(t, n.run("export --to all.jsonl"))
+	n.do("FLUSHALL; SET other v") // an empty node is rolled back instead of checked
+	old := *n
+	old.addr = resptest.Hide(t, n.addr, "AFTER")
+	if err := old.run("import --from all.jsonl"); !strings.Contains(fmt.Sprint(err), "at feature level 9") || n.do("DBSIZE") != "1\n" {
+		t.Errorf("a node without AFTER: %v, and the keys %s", err, n.do("KEYS *"))
+	}
+	must.OK(t, n.run("import --from all.jsonl"))
+	if got := n.do("XLEN flow; XQ.JOB flow g NAME next"); !strings.HasPrefix(got, "1\n") || !strings.Contains(got, "[[first waiting]]") {
+		t.Fatalf("imported %s", got)
+	}
+	first := n.conn.Client.XRange(t.Context(), "flow", "-", "+").Val()[0].ID
+	n.do("XREADGROUP GROUP g c STREAMS flow >; XQ.ACK flow g " + first + " 42")
+	waittest.Until(t, "the next job is added", func() bool { return strings.Contains(n.do("XRANGE flow - +"), "after:first 42") })
+}
+
 func TestRejectedReplaceOfLargeKeysChangesNothing(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "imports 50 MB several times")
 	n := newTarget(t, "--proto-max-bulk-len", "1mb", "--stream-memory", "all")
@@ -206,7 +230,10 @@ func TestRejectedReplaceOfLargeKeysChangesNothing(t *testing.T) {
 		n.rejects("backup", rules, "NOPERM")
 	}
 	for rules, reason := range map[string]string{"": "raise maxmemory", "-info -millrace": "OOM"} {
-		small := newTarget(t, "--maxmemory", "45mb", "--stream-memory", "all")
+		small := newTarget(t, "--stream-memory", "all")
+		// An empty node's memory includes the resident part of its binary, which varies.
+		used := must.Get(strconv.Atoi(small.conn.Client.InfoMap(t.Context(), "memory").Item("Memory", "used_memory")))(t)
+		small.do(fmt.Sprint("CONFIG SET maxmemory ", used+20<<20))
 		small.dir = n.dir
 		small.rejects("backup", rules, reason)
 	}

@@ -76,6 +76,17 @@ func TestTopicFindsAJobByName(t *testing.T) {
 	})
 }
 
+func TestTopicHasNoWorkflows(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
+		c.Expect(t, `
+			XQ.SET t GROUP g ACKWAIT 9000000 HISTORY 9000000
+			XQ.SCHEDULE t n IN 9000000 * k 1
+			XQ.SCHEDULE t next AFTER g 3 n * cron * k 1 => AFTER is not supported on a topic
+			XQ.JOB t g NAME n BLOCK 0 => cannot block with NAME on a topic
+			XQ.RETRY t g NAME n other => ^.0 0.$`)
+	})
+}
+
 func TestTopicForgetsTheJobOfAReusedName(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		c.Expect(t, "XQ.SET t GROUP g ACKWAIT 9000000 HISTORY 9000000\nXQ.SCHEDULE t n IN 1 * k 1\nXQ.SCHEDULE t due IN 1 * k 1")
