@@ -57,7 +57,8 @@
 //	burst    how many of "count" concurrent calls have succeeded, have an unknown outcome, and have failed
 //
 // With the setting "typed", both modes use typed jobs. The op "typed-add" adds one, and "typed-result" prints
-// its result as JSON, or fails like "result". A worker has these types:
+// its result as JSON, or fails like "result". The op "workflow" adds "steps" with the workflow ID "id",
+// and prints the ID of the last. A worker has these types:
 //
 //	echo       returns its data
 //	increment  returns its data, an integer, plus 1
@@ -65,6 +66,10 @@
 //	step       runs its data like the fields of a plain job
 //	strict     like step, but with 2 attempts; only this type has the setting timeoutMs
 //	native     returns bytes, a time and a large integer, in the types of its language
+//	results/%  returns the results of its dependencies whose type is its data
+//	outcomes   likewise, but returns for each its ID, state and result, and whether that was dropped
+//	fan-out    adds a workflow of as many echo jobs as its data says, and a results/% job after them;
+//	           fails in attempt 1, and then returns the ID of the last step
 //
 // With telemetry, both modes print "SPAN <send or process> <trace ID>" for each span.
 package workers

@@ -88,6 +88,8 @@ type request struct {
 	Key      string `json:"key,omitempty"`
 	Unique   string `json:"unique,omitempty"`
 	Priority int    `json:"priority,omitempty"`
+
+	Steps []workflowStep `json:"steps,omitempty"`
 }
 
 // driver is a worker under test, and the producer that belongs to it.

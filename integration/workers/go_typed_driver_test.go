@@ -3,6 +3,7 @@ package workers
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"math/big"
 	"strings"
 	"time"
@@ -38,6 +39,9 @@ func typedWorker(b *millrace.Broker, s settings) *jobs.Runner {
 			}
 			return n, err
 		}),
+		jobs.Type[int, string]{Name: "fan-out", Retry: retry}.Handle(typedProducer{queue}.fanOut),
+		jobs.Type[string, []json.RawMessage]{Name: "results/%", Retry: retry}.Handle(resultsOfType),
+		jobs.Type[string, [][]any]{Name: "outcomes", Retry: retry}.Handle(outcomesOfType),
 		anyJob{Name: "echo", Retry: retry}.Handle(echo),
 		jobs.Type[*big.Int, *big.Int]{Name: "increment", Retry: retry}.Handle(increment),
 		jobs.Type[any, nativeValues]{Name: "native", Retry: retry}.Handle(native),
@@ -71,11 +75,62 @@ func step(ctx context.Context, j goJob) (*string, error) {
 	return &text, handleInGo(ctx, m, goJob{N: j.N})
 }
 
+func resultsOfType(ctx context.Context, name string) ([]json.RawMessage, error) {
+	return anyJob{Name: name}.Results(ctx)
+}
+
+func outcomesOfType(ctx context.Context, name string) (outcomes [][]any, _ error) {
+	for _, d := range (anyJob{Name: name}).Dependencies(ctx) {
+		state := "done"
+		if failed, ok := errors.AsType[*messaging.JobError](d.Err); ok {
+			state = string(failed.Job.State)
+		}
+		outcomes = append(outcomes, []any{d.ID, state, d.Result, errors.Is(d.Err, jobs.ErrResultDropped)})
+	}
+	return outcomes, nil
+}
+
 type typedProducer struct{ queue *jobs.Queue }
+
+func (p typedProducer) fanOut(ctx context.Context, count int) (string, error) {
+	w := p.queue.Workflow(jobs.Current(ctx).ID)
+	var parts []*jobs.Step
+	for n := range count {
+		parts = append(parts, jobs.Type[int, int]{Name: "echo"}.Step(w, n))
+	}
+	last := jobs.Type[string, []int]{Name: "results/%"}.Step(w, "echo", parts...)
+	if err := w.Add(ctx); err != nil {
+		return "", err
+	}
+	if jobs.Current(ctx).Attempt == 1 {
+		return "", errors.New("boom")
+	}
+	return last.ID(), nil
+}
+
+func (p typedProducer) addWorkflow(ctx context.Context, r request) (string, error) {
+	w := p.queue.Workflow(r.ID)
+	var added []*jobs.Step
+	for _, s := range r.Steps {
+		var after []*jobs.Step
+		for _, i := range s.After {
+			after = append(after, added[i])
+		}
+		step := anyJob{Name: s.Type}.Step(w, json.RawMessage(s.Data), after...)
+		step.Always = s.Always
+		added = append(added, step)
+	}
+	return added[len(added)-1].ID(), w.Add(ctx)
+}
 
 func (p typedProducer) call(ctx context.Context, r request) (any, error) {
 	kind := anyJob{Name: r.Type}
-	if r.Op == "typed-add" {
+	switch r.Op {
+	case "workflow":
+		return p.addWorkflow(ctx, r)
+	case "abort":
+		return p.queue.Abort(ctx, r.ID)
+	case "typed-add":
 		o := jobs.Options{ID: r.ID, Delay: millis(r.DelayMs), Key: r.Key, Unique: r.Unique, Priority: r.Priority}
 		return kind.Add(ctx, p.queue, json.RawMessage(r.Data), o)
 	}

@@ -1,6 +1,7 @@
 // The package is CommonJS only, so that import and require share its classes and its state.
 /// <reference types="node" preserve="true" />
 export type { ConnectionOptions, SentinelOptions } from './connection.js'
+export type { Dependency } from './dependencies.js'
 export { AddManyError, PermanentError, RetryAfter, TimeoutError, UnknownOutcomeError } from './errors.js'
 export { JobType, type JobTypeOptions, type TypedHandler } from './job-type.js'
 export type { Job } from './job.js'
@@ -10,3 +11,4 @@ export { type Counts, JobFailedError, type JobState, type JobStatus, NoHistoryEr
 export { TypedWorker, type TypedWorkerOptions } from './typed-worker.js'
 export { addTypedJob, encodeResult, parseTypedJob, type TypedAddOptions, type TypedJob, typedResult } from './typed.js'
 export { type Handler, Worker, type WorkerOptions } from './worker.js'
+export type { Step, StepOptions, Workflow } from './workflow.js'

@@ -1,3 +1,4 @@
+import { dependenciesOf, type Dependency, resultsOf } from './dependencies.js'
 import { MAX_DELAY } from './errors.js'
 import type { Job } from './job.js'
 import { check, checkCount, checkKeys, checkTimeout } from './options.js'
@@ -52,6 +53,19 @@ export class JobType<Data, Result = void> {
   /** Waits for the result of a job, like `typedResult`. */
   result(queue: Queue, id: string, options?: ResultOptions): Promise<Result> {
     return typedResult(queue, id, options)
+  }
+
+  /**
+   * Returns the results of a job's dependencies of this type, in the order of their steps. A step without
+   * a result yields null. Throws PermanentError if one has not succeeded, or its result was dropped.
+   */
+  results(job: Pick<Job, 'fields'>): Result[] {
+    return resultsOf(job, this.name)
+  }
+
+  /** Like `results`, but returns the outcome of each dependency, for a step with `always`. */
+  dependencies(job: Pick<Job, 'fields'>): Dependency<Result>[] {
+    return dependenciesOf(job, this.name)
   }
 
   /** Returns the handler that calls a function for each attempt. The data is not validated against `Data`. */

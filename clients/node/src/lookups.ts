@@ -1,18 +1,19 @@
 import { Caller } from './caller.js'
 import { Connection, type ConnectionOptions } from './connection.js'
-import { codeOf, ignoreMissing, isOutage, namingKey, textOf, TimeoutError } from './errors.js'
+import { codeOf, ignoreMissing, isOutage, isUnsupported, namingKey, textOf, TimeoutError } from './errors.js'
 import { HistoryCheck } from './history.js'
 import { Pace } from './pace.js'
 import {
   type Counts, isEntryId, JobFailedError, type JobStatus, NoHistoryError, parseCounts, parseStatus, rawResultOf,
   ResultDroppedError,
 } from './status.js'
-import { pause, within } from './time.js'
+import { now, pause, within } from './time.js'
 
 /** This many waits block on a connection of their own. The others poll on a shared one. */
 const BLOCKING = 4
 // In milliseconds.
 const BLOCK = 2000
+const POLLS_NAMES_FOR = 60_000 // after the server has rejected BLOCK with NAME
 const FIRST_POLL = 10
 const LONGEST_POLL = 500
 const POLLS_PER_MS = 5 // of all waits together
@@ -31,6 +32,7 @@ export class Lookups {
   readonly #waits = new Set<AbortController>()
   /** The waits of each signal share one listener, because Node warns about more than ten. */
   readonly #signals = new Map<AbortSignal, { waits: Set<AbortController>, abort: () => void }>()
+  #pollsNamesUntil = 0
 
   constructor(stream: string, group: string, options: ConnectionOptions) {
     this.#stream = stream
@@ -107,6 +109,9 @@ export class Lookups {
     if (job.state === 'done') {
       return rawResultOf(job)
     }
+    if (job.blockedBy !== null) {
+      throw new JobFailedError(`queue "${this.#stream}": job ${id} is blocked: its dependency ${job.blockedBy} has failed`, job)
+    }
     const unknown = 'the group has no record of it: the ID is wrong, its schedule was cancelled, ' +
       'the queue was deleted, or the option history does not cover when it finished'
     const reason = job.state === 'unknown' ? unknown : job.error?.split('\n')[0]
@@ -134,18 +139,18 @@ export class Lookups {
         seen.queue = hasQueue
         seen.job = isKnown
         note(job && hasQueue ? `it is ${job.state}` : `no worker has set up the group "${this.#group}"`)
-        while (hasQueue && job && (job.state === 'scheduled' || ACTIVE.includes(job.state)) && !signal.aborted) {
+        while (hasQueue && job && isUnfinished(job) && !signal.aborted) {
           if (await this.#history.isMissingIfDue()) {
             throw this.#noHistory(id)
           }
-          if (!job.id || job.state === 'scheduled' || this.#free.length === 0) {
+          if (!this.#canBlock(job)) {
             break
           }
-          id = job.id
+          id = job.id ?? id
           note(`it is ${job.state}`)
-          job = await this.#block(id)
+          job = await this.#block(id, job)
         }
-        if (hasQueue && job && !job.redrivenAs && job.state !== 'scheduled' && !ACTIVE.includes(job.state)) {
+        if (job && (hasQueue || job.state !== 'unknown') && !job.redrivenAs && !isUnfinished(job)) {
           return job
         }
         id = job?.redrivenAs ?? (isKnown ? job?.id : null) ?? id
@@ -164,10 +169,25 @@ export class Lookups {
     }
   }
 
-  async #block(id: string): Promise<JobStatus | undefined> {
+  /** A job can be scheduled for days, so such waits leave one connection to the others. */
+  #canBlock(job: JobStatus): boolean {
+    return job.id === null ? this.#free.length > 1 && now() >= this.#pollsNamesUntil : this.#free.length > 0
+  }
+
+  /** Returns the next status of a job, or the same if the server cannot block for it. */
+  async #block(id: string, job: JobStatus): Promise<JobStatus | undefined> {
     const connection = this.#free.pop() as Connection
+    const selector = job.id === null ? ['NAME', id] : [id]
+    // The name of a recurring schedule moves on to its next job, so the wait must learn the ID of this one.
+    const since = job.id === null && job.due !== null ? ['SINCE', String(job.revision)] : []
     try {
-      return await this.#ask([id, 'BLOCK', String(BLOCK)], connection)
+      return await this.#ask([...selector, 'BLOCK', String(BLOCK), ...since], connection)
+    } catch (error) {
+      if (job.id !== null || !cannotBlockByName(error)) {
+        throw error
+      }
+      this.#pollsNamesUntil = now() + POLLS_NAMES_FOR
+      return job
     } finally {
       this.#free.push(connection)
     }
@@ -191,4 +211,13 @@ export class Lookups {
       return textOf(error).startsWith('ERR the group is not a work queue') ? undefined : ignoreMissing(error)
     }
   }
+}
+
+/** Reports whether a job can still succeed without an operator. */
+function isUnfinished(job: JobStatus): boolean {
+  return job.state === 'scheduled' ? job.blockedBy === null : ACTIVE.includes(job.state)
+}
+
+function cannotBlockByName(error: unknown): boolean {
+  return isUnsupported(error) || textOf(error).includes('cannot block with NAME')
 }

@@ -7,7 +7,7 @@ const LONGEST = 8000 // so that a cancellation is noticed within 10 s
 /** A job that is later than this is probably not due yet by the server's clock. */
 const LATE = 2000
 
-/** Spaces the lookups of all waits for scheduled jobs, for which the server cannot block. */
+/** Spaces the lookups of the waits for scheduled jobs that cannot block. */
 export class Pace {
   #latest = 0
 

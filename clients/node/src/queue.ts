@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { Bulk } from './bulk.js'
 import { CALL_TIMEOUT, Caller } from './caller.js'
 import { Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
-import { isUnsupported, UnknownOutcomeError } from './errors.js'
+import { codeOf, isUnsupported, UnknownOutcomeError } from './errors.js'
 import { encodeFields } from './fields.js'
 import type { Ticket } from './link.js'
 import { Lookups } from './lookups.js'
@@ -12,10 +12,12 @@ import type { Command } from './resp.js'
 import { runningJob } from './running.js'
 import { type Counts, isEntryId, type JobStatus } from './status.js'
 import { Telemetry } from './telemetry.js'
-import { now } from './time.js'
+import { now, timeUntil } from './time.js'
+import { transact } from './transaction.js'
+import { type NewStep, Workflow } from './workflow.js'
 
 export interface QueueOptions extends ConnectionOptions {
-  /** The consumer group that `job`, `result` and `counts` describe. Default: `workers`. */
+  /** The consumer group that `job`, `result` and `counts` describe, and that runs workflows. Default: `workers`. */
   group?: string
   /** Records OpenTelemetry spans and metrics, and adds the fields `traceparent` and `tracestate`. */
   telemetry?: boolean
@@ -79,6 +81,7 @@ export class Queue {
   readonly name: string
   /** @internal For addTypedJob. */
   readonly _preflight: Preflight
+  readonly #group: string
   readonly #connection: Connection
   readonly #caller: Caller
   readonly #lookups: Lookups
@@ -94,10 +97,10 @@ export class Queue {
     this.name = checkName('the name of the queue', name)
     this.#connection = new Connection(options)
     this.#caller = new Caller(name, this.#connection)
-    const group = checkName('group', options.group ?? 'workers')
-    this.#lookups = new Lookups(name, group, options)
+    this.#group = checkName('group', options.group ?? 'workers')
+    this.#lookups = new Lookups(name, this.#group, options)
     this.#telemetry = Telemetry.ifEnabled(options.telemetry, name)
-    this._preflight = new Preflight(this.#lookups.caller, group, start => this.#track(start))
+    this._preflight = new Preflight(this.#lookups.caller, this.#group, start => this.#track(start))
   }
 
   /**
@@ -129,6 +132,18 @@ export class Queue {
     return this.#track(() => this.#telemetry?.send(add, () => bulk.added) ?? add())
   }
 
+  /**
+   * Begins a workflow, by default with a random ID. In a handler, pass the ID of its job, so that a
+   * retry adds no step twice.
+   */
+  workflow(id?: string): Workflow {
+    const workflow: Workflow = new Workflow(id, (steps, timeout) => {
+      const add = (trace?: object) => this.#addSteps(`workflow "${workflow.id}"`, steps, timeout, trace)
+      return this.#track(() => this.#telemetry?.send(add, () => steps.length) ?? add())
+    })
+    return workflow
+  }
+
   /** Returns the status of a job, by the ID or name that `add` has returned. */
   job(id: string): Promise<JobStatus> {
     return this.#track(() => this.#lookups.job(checkName('id', id)))
@@ -136,8 +151,8 @@ export class Queue {
 
   /**
    * Waits until a job is done, also through outages, and returns its result, or null if it has none.
-   * Throws JobFailedError if the job ends otherwise, ResultDroppedError if its result was not stored,
-   * and NoHistoryError if the workers lack the option `history`.
+   * Throws JobFailedError if the job ends otherwise or is blocked, ResultDroppedError if its result was
+   * not stored, and NoHistoryError if the workers lack the option `history`.
    */
   result(id: string, options?: ResultOptions & { raw?: false }): Promise<string | null>
   /** With `raw`, it returns the result's bytes, which need not be valid UTF-8. */
@@ -212,7 +227,7 @@ export class Queue {
       }
     }
     this.#lacksDedupUntil = now() + LACKS_DEDUP_FOR
-    return this.#addWithoutDedup(job, Math.max(Math.ceil(began + timeout - now()), 1))
+    return this.#addWithoutDedup(job, timeUntil(began + timeout))
   }
 
   #addWithoutDedup({ id, once, delay, entry }: NewJob, timeout: number): Promise<string> {
@@ -243,6 +258,32 @@ export class Queue {
       throw this.#caller.unknown(what, 'a retry ended after the due time, so the job may run twice')
     }
     return name
+  }
+
+  async #addSteps(what: string, steps: NewStep[], timeout: number, trace?: object): Promise<void> {
+    const deadline = now() + timeout
+    for (const option of ['key', 'priority'] as const) {
+      const step = steps.find(step => step.needs[option] !== undefined)
+      if (step) {
+        await this._preflight.run(step.needs, timeUntil(deadline))
+      }
+    }
+    const commands = steps.map(({ name, after, always, fields }) => [
+      'XQ.SCHEDULE', this.name, name, 'AFTER', this.#group, String(after.length), ...after,
+      ...always ? ['ALWAYS'] : [], '*', ...encodeFields(fields, trace),
+    ])
+    try {
+      await transact(this.#caller, what, commands, deadline)
+    } catch (cause) {
+      if (isUnsupported(cause)) {
+        throw new Error(`queue "${this.name}": ${what} needs Millrace 0.9.0 or later, at feature level 9: ` +
+          'upgrade the server, and run millrace cluster upgrade', { cause })
+      }
+      if (codeOf(cause) === 'CROSSSLOT') { // the steps belong to several shards
+        throw new Error(`queue "${this.name}": ${what} is not supported on a topic: use a plain stream`, { cause })
+      }
+      throw cause
+    }
   }
 
   async #cancel(name: string): Promise<boolean> {

@@ -25,6 +25,10 @@ export interface JobStatus {
   redrivenAs: string | null
   /** An opaque hash of the other fields. It is null until a worker has set up the group. */
   revision: string | null
+  /** For a job that waits for others, the number of dependencies that have not succeeded. */
+  remaining: number | null
+  /** For a job that waits for others, a dependency whose failure blocks it. */
+  blockedBy: string | null
 }
 
 /** The numbers of jobs of a consumer group. */
@@ -43,7 +47,7 @@ export interface Counts {
   done: number
 }
 
-/** The awaited job has no result: it is dead, parked, cancelled or unknown. */
+/** The awaited job has no result: it is dead, parked, cancelled, unknown, or blocked by a dependency. */
 export class JobFailedError extends Error {
   override name = 'JobFailedError'
 
@@ -97,6 +101,8 @@ export function parseStatus(reply: unknown[]): JobStatus {
     deadId: text('dead-id'),
     redrivenAs: text('redriven-as'),
     revision: text('revision'),
+    remaining: number('remaining'),
+    blockedBy: text('blocked-by'),
   }
   rawResults.set(job, values.get('result') as Buffer | null)
   return job

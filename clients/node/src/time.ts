@@ -42,3 +42,8 @@ export function deferred() {
   promise.catch(() => {})
   return { promise, resolve, reject }
 }
+
+/** Returns what is left until a deadline, as a valid timeout. */
+export function timeUntil(deadline: number): number {
+  return Math.max(Math.ceil(deadline - now()), 1)
+}

@@ -5,7 +5,7 @@ import { type Job, parseHooks } from './job.js'
 import { parseExact, stringifyExact } from './json.js'
 import { check, checkDelay, checkKeys, checkName, checkTimeout, JOB_TYPE } from './options.js'
 import type { AddOptions, Queue, ResultOptions } from './queue.js'
-import { now } from './time.js'
+import { now, timeUntil } from './time.js'
 
 const TYPE = /^[^\p{White_Space}\p{Cc}]+$/u
 const MAX_PRIORITY = 255
@@ -49,11 +49,10 @@ export async function addTypedJob(queue: Queue, type: string, data: unknown, opt
   const timeout = checkTimeout(options.timeout ?? CALL_TIMEOUT)
   const deadline = now() + timeout
   const keyField = await queue._preflight.run({ key, unique, priority }, timeout)
-  const left = Math.max(Math.ceil(deadline - now()), 1)
-  return queue.add(key === undefined ? fields : { ...fields, [keyField]: key }, { ...addOptions, timeout: left })
+  return queue.add(key === undefined ? fields : { ...fields, [keyField]: key }, { ...addOptions, timeout: timeUntil(deadline) })
 }
 
-function encodeJob(type: string, data: unknown, { key, unique, priority, delay, every }: TypedAddOptions): object {
+export function encodeJob(type: string, data: unknown, { key, unique, priority, delay, every }: TypedAddOptions): object {
   const fields: Record<string, string> = { type: checkType(type), data: stringifyExact('the data', data) }
   if (key !== undefined) {
     fields.key = checkName('key', key)

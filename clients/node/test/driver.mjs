@@ -62,7 +62,21 @@ async function handle(job) {
   return action === 'result' ? job.fields.text.repeat(job.fields.times ?? 1) : undefined
 }
 
+async function fanOut(count, job) {
+  const flow = ownQueue.workflow(job.id)
+  const after = Array.from({ length: count }, (_, n) => flow.step(new JobType('echo'), n))
+  const last = flow.step(new JobType('results/%'), 'echo', { after })
+  await flow.add()
+  if (job.attempt === 1) {
+    throw new Error('boom')
+  }
+  return last.id
+}
+
 const typedHandlers = {
+  'fan-out': fanOut,
+  'results/%': (type, job) => new JobType(type).results(job),
+  outcomes: (type, job) => new JobType(type).dependencies(job).map(({ id, state, result, dropped }) => [id, state, result, dropped]),
   echo: data => data,
   increment: data => BigInt(data) + 1n,
   countdown: n => n > 0 ? new JobType('countdown').add(ownQueue, n - 1, { id: 'countdown', delay: n - 2 }) : null,
@@ -158,6 +172,16 @@ const operations = {
   'typed-result': (queue, { id }) => (
     new JobType('any').result(queue, id).then(result => encodeResult(result) ?? 'null', describeEnd)
   ),
+  async workflow(queue, { id, steps }) {
+    const flow = queue.workflow(id)
+    const added = []
+    for (const { type, data, after = [], always } of steps) {
+      const value = parseTypedJob({ fields: { type, data } }).data
+      added.push(flow.step(new JobType(type), value, { after: after.map(i => added[i]), always }))
+    }
+    await flow.add()
+    return added.at(-1).id
+  },
   many: (queue, { count, timeout }) => queue.addMany(numbered(count), { timeout }),
   async job(queue, { id }) {
     const { state, resultDropped } = await queue.job(id)

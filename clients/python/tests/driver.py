@@ -111,7 +111,24 @@ def native(*_: object) -> object:
     return {"bytes": bytes([0, 251, 255]), "time": moment, "number": 2**53 + 1}
 
 
+def fan_out(count: int, job: millrace.Job) -> str:
+    flow = own_queue.workflow(job.id)
+    parts = [flow.step(millrace.JobType("echo"), n) for n in range(count)]
+    last = flow.step(millrace.JobType("results/%"), "echo", after=parts)
+    flow.add()
+    if job.attempt == 1:
+        raise RuntimeError("boom")
+    return last.id
+
+
+def outcomes(type: str, job: millrace.Job) -> object:
+    return [[each.id, each.state, each.result, each.dropped] for each in millrace.JobType(type).dependencies(job)]
+
+
 TYPES: dict[str, Any] = {
+    "fan-out": fan_out,
+    "results/%": lambda type, job: millrace.JobType(type).results(job),
+    "outcomes": outcomes,
     "echo": lambda data, _: data,
     "increment": lambda n, _: n + 1,
     "countdown": countdown,
@@ -239,6 +256,19 @@ async def add_typed(queue: millrace.AsyncQueue | InThreads, request: dict[str, A
     return await kind.add_async(queue, data, **options)
 
 
+async def add_workflow(queue: millrace.AsyncQueue | InThreads, request: dict[str, Any]) -> str:
+    flow = (queue.queue if isinstance(queue, InThreads) else queue).workflow(request["id"])
+    added: list[millrace.Step] = []
+    for step in request["steps"]:
+        options = {"after": [added[i] for i in step.get("after", [])], "always": step.get("always", False)}
+        added.append(flow.step(millrace.JobType(step["type"]), json.loads(step["data"]), **options))
+    if isinstance(flow, millrace.Workflow):
+        flow.add()
+    else:
+        await flow.add()
+    return added[-1].id
+
+
 async def typed_result(queue: millrace.AsyncQueue | InThreads, id: str) -> object:
     if isinstance(queue, InThreads):
         return millrace.JobType("any").result(queue.queue, id)
@@ -261,6 +291,8 @@ async def answer(queue, request, timeout):
             return await add_typed(queue, request)
         case "typed-result":
             return json.dumps(await typed_result(queue, id))
+        case "workflow":
+            return await add_workflow(queue, request)
         case "abort":
             return json.dumps(await queue.abort(id))
         case "counts":

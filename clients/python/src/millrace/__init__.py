@@ -4,6 +4,7 @@ import pkgutil
 
 from ._address import Sentinel
 from ._bulk import AddManyError
+from ._dependencies import Dependency
 from ._history import NoHistoryError
 from ._job import Job, PermanentError, RetryAfter
 from ._job_type import JobType, TypedHandler
@@ -22,11 +23,14 @@ from ._typed import (
 )
 from ._typed_worker import TypedWorker
 from ._worker import Worker
+from ._workflow import AsyncWorkflow, Step, Workflow
 
 __all__ = [
     "AddManyError",
     "AsyncQueue",
+    "AsyncWorkflow",
     "Counts",
+    "Dependency",
     "Job",
     "JobFailedError",
     "JobStatus",
@@ -38,11 +42,13 @@ __all__ = [
     "Retention",
     "RetryAfter",
     "Sentinel",
+    "Step",
     "TypedHandler",
     "TypedJob",
     "TypedWorker",
     "UnknownOutcomeError",
     "Worker",
+    "Workflow",
     "add_typed_job",
     "add_typed_job_async",
     "encode_result",

@@ -6,12 +6,14 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
+from ._dependencies import Dependency, dependencies_of, results_of
 from ._job import MAX_DELAY_MS, Duration, Job, check, check_count, check_timeout
 from ._policy import Policy
 from ._queue import AsyncQueue, Queue
 from ._sender import DEFAULT_TIMEOUT
 from ._settings import check_backoff
-from ._typed import add_typed_job, add_typed_job_async, check_type, decode_data, typed_result, typed_result_async
+from ._typed import add_typed_job, add_typed_job_async, decode_data, typed_result, typed_result_async
+from ._typed_fields import check_type
 
 Data = TypeVar("Data")
 Result = TypeVar("Result")
@@ -112,3 +114,14 @@ class JobType(Generic[Data, Result]):
         """See result."""
         result: Result = await typed_result_async(queue, id, timeout=timeout)
         return result
+
+    def results(self, job: Job) -> list[Result]:
+        """Returns the results of a job's dependencies of this type, in the order of their steps.
+
+        A step without a result yields None. Raises PermanentError if one has not succeeded, or its result was dropped.
+        """
+        return results_of(job, self.name)
+
+    def dependencies(self, job: Job) -> list[Dependency[Result]]:
+        """Like results, but returns the outcome of each dependency, for a step with always."""
+        return dependencies_of(job, self.name)

@@ -1,4 +1,4 @@
-"""Spaces the lookups of all waits for scheduled jobs, for which the server cannot block."""
+"""Spaces the lookups of the waits for scheduled jobs that cannot block."""
 
 import time
 

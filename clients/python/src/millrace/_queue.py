@@ -24,6 +24,8 @@ from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeErr
 from ._slots import UNLIMITED
 from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
 from ._telemetry import load_telemetry, sending, with_trace
+from ._transaction import transact
+from ._workflow import AsyncWorkflow, NewStep, Workflow
 
 LACKS_DEDUP_FOR = 60.0  # seconds for which a server that has rejected DEDUP is assumed to lack it
 
@@ -63,6 +65,15 @@ def _recurrence(
     return ["IN", interval if delay is None else delay_milliseconds(delay), "EVERY", interval, "KEEPDUE"]
 
 
+def _workflow_problem(error: redis.ResponseError) -> str | None:
+    """Explains the errors whose own text would mislead."""
+    if is_unsupported(error):
+        return "needs Millrace 0.9.0 or later, at feature level 9: upgrade the server, and run millrace cluster upgrade"
+    if "hash to the same slot" in str(error):  # the steps belong to several shards
+        return "is not supported on a topic: use a plain stream"
+    return None
+
+
 class AsyncQueue:
     """Queue for asyncio programs. It belongs to no event loop."""
 
@@ -84,6 +95,7 @@ class AsyncQueue:
         self._sender = Sender(name, self._link)
         waits = self._link_class(address, WAIT_CONNECTIONS)
         self._statuses = Statuses(self._sender, check_name("group", group), waits)
+        self._group = group
         self._preflight = Preflight(self._sender, group)
         self._telemetry = load_telemetry(telemetry, name)
         self._producer = uuid.uuid4().hex
@@ -134,6 +146,10 @@ class AsyncQueue:
         """See Queue.add_many."""
         check(id is None or callable(id), "id", "a function of a job's fields", id)
         return await Bulk(self._sender, id, check_timeout(timeout), self._telemetry).add(jobs)
+
+    def workflow(self, id: str | None = None) -> AsyncWorkflow:
+        """See Queue.workflow."""
+        return AsyncWorkflow(id, self._add_steps)
 
     async def job(self, id: str) -> JobStatus:
         """See Queue.job."""
@@ -216,6 +232,24 @@ class AsyncQueue:
         if reply == 1 and repeated and time.monotonic() >= due:
             raise UnknownOutcomeError(f"delayed job {name!r} may run twice: a retry ended after its due time")
 
+    async def _add_steps(self, id: str, steps: list[NewStep], deadline: float) -> None:
+        what = f"workflow {id!r}"
+        if any("key" in step.fields for step in steps):
+            await self._preflight.check_key(deadline)
+        if any("priority" in step.fields for step in steps):
+            await self._preflight.check_priority(deadline)
+        with sending(self._telemetry, len(steps)) as trace:
+            try:
+                await transact(self._sender, what, [self._step_command(step, trace) for step in steps], deadline)
+            except redis.ResponseError as error:
+                if problem := _workflow_problem(error):
+                    raise redis.ResponseError(f"queue {self.name!r}: {what} {problem}") from error
+                raise
+
+    def _step_command(self, step: NewStep, trace: list[bytes]) -> Command:
+        after: Command = ["AFTER", self._group, len(step.after), *step.after, *(["ALWAYS"] if step.always else [])]
+        return ["XQ.SCHEDULE", self.name, step.name, *after, "*", *with_trace(encode_fields(step.fields), trace)]
+
     async def _remove(self, command: str, id: str) -> bool:
         reply, repeated = await self._write([command, self.name, id], time.monotonic() + DEFAULT_TIMEOUT)
         removed = reply not in (0, [0])
@@ -279,6 +313,13 @@ class Queue:
         """
         return run_blocking(self._queue.add_many(iter(jobs), id=id, timeout=timeout))
 
+    def workflow(self, id: str | None = None) -> Workflow:
+        """Begins a workflow, by default with a random ID.
+
+        In a handler, pass the ID of its job, so that a retry adds no step twice.
+        """
+        return Workflow(id, self._queue._add_steps)
+
     def job(self, id: str) -> JobStatus:
         """Returns the status of a job. id is what add has returned."""
         return run_blocking(self._queue.job(id))
@@ -286,7 +327,7 @@ class Queue:
     def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
         """Waits until a job is done, also through outages, and returns its result, or None if it has none.
 
-        Raises JobFailedError if the job ends otherwise, ResultDroppedError if its result was not stored,
+        Raises JobFailedError if the job ends otherwise or is blocked, ResultDroppedError if its result was not stored,
         NoHistoryError if the workers lack the option history, or TimeoutError.
         """
         return run_blocking(self._queue.result(id, timeout=timeout))

@@ -8,7 +8,7 @@ from typing import Any
 
 import redis
 
-from ._errors import backoff, is_missing, is_transient, name_key
+from ._errors import backoff, is_missing, is_transient, is_unsupported, name_key
 from ._history import HistoryCheck
 from ._job import PicklableError, decode
 from ._link import Link
@@ -19,6 +19,7 @@ from ._sender import Sender
 BLOCK_MS = 2000
 MAX_BLOCKED = 8  # further waits poll
 WAIT_CONNECTIONS = MAX_BLOCKED + 4
+POLLS_NAMES_FOR = 60.0  # seconds, after the server has rejected BLOCK with NAME
 CLOSE_CHECK = 0.25  # close can come from any thread or event loop, so waits poll for it
 
 _ACTIVE = {"waiting", "running", "retrying"}
@@ -44,6 +45,10 @@ class JobStatus:
     """None until a worker has set up the group."""
     result_dropped: bool = False
     """The job is done, but its result could not be stored, usually because it was too large."""
+    remaining: int | None = None
+    """For a job that waits for others, the number of dependencies that have not succeeded."""
+    blocked_by: str | None = None
+    """For a job that waits for others, a dependency whose failure blocks it."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -60,7 +65,7 @@ class Counts:
 
 
 class JobFailedError(PicklableError):
-    """The job is dead, parked, cancelled or unknown. The attribute job has its status."""
+    """The job is dead, parked, cancelled, unknown, or blocked by a dependency. The attribute job has its status."""
 
     def __init__(self, id: str, job: JobStatus) -> None:
         unknown = (
@@ -68,7 +73,10 @@ class JobFailedError(PicklableError):
             "the queue was deleted, or the option history does not cover when it finished"
         )
         reason = unknown if job.state == "unknown" else job.error
-        super().__init__(f"job {id!r} is {job.state}" + (f": {reason}" if reason else ""))
+        state = job.state
+        if job.blocked_by is not None:
+            state, reason = "blocked", f"its dependency {job.blocked_by!r} has failed"
+        super().__init__(f"job {id!r} is {state}" + (f": {reason}" if reason else ""))
         self.job = job
 
 
@@ -90,12 +98,16 @@ def _lacks_queue(error: BaseException) -> bool:
     return is_missing(error) or "not a work queue" in str(error)
 
 
+def _cannot_block_by_name(error: BaseException) -> bool:
+    return is_unsupported(error) or "cannot block with NAME" in str(error)
+
+
 def _parse(reply: list[Any]) -> JobStatus:
     found = {decode(name).replace("-", "_"): value for name, value in pairs(reply).items()}
     found["result_dropped"] = found.get("result_dropped") == 1
     values: dict[str, Any] = {}
     for field in dataclasses.fields(JobStatus):
-        value = found[field.name]
+        value = found.get(field.name)
         if field.name in ("due", "finished") and value is not None:
             value /= 1000
         values[field.name] = decode(value) if isinstance(value, bytes) else value
@@ -124,7 +136,8 @@ class _Wait:
         self.reason = f"it is {job.state}" if has_queue else f"no worker has set up the group {group!r}"
         if is_known:  # the name of a recurring schedule moves on to its next job
             self.id = job.redriven_as or job.id or self.id
-        if has_queue and job.redriven_as is None and job.state not in {*_ACTIVE, "scheduled", "done"}:
+        has_failed = job.blocked_by is not None or job.state not in {*_ACTIVE, "scheduled", "done"}
+        if has_failed and (has_queue or is_known) and job.redriven_as is None:
             raise JobFailedError(self.id, job)
 
 
@@ -137,6 +150,7 @@ class Statuses:
         self._blocked: set[object] = set()
         self._history = HistoryCheck(waits, sender.stream, group)
         self._pace = Pace()
+        self._polls_names_until = 0.0
         self._closings = 0
 
     def close(self) -> None:
@@ -190,9 +204,9 @@ class Statuses:
             wait.record(job, self._group)
             while job.revision and job.state in {*_ACTIVE, "scheduled"} and self._continues(wait):
                 await self._history.require_if_due(wait.id, wait.deadline)
-                if job.state == "scheduled" or len(self._blocked) >= MAX_BLOCKED:
+                if not self._can_block(job):
                     break
-                job = await self._block(wait.id, wait.deadline)
+                job = await self._block(wait.id, job, wait.deadline)
                 wait.record(job, self._group)
             return job
         except redis.RedisError as error:
@@ -243,10 +257,27 @@ class Statuses:
         """With ORNEW, the server also answers before a worker has set up the group."""
         return _parse(await call([*self._lookup, *words, "ORNEW"]))
 
-    async def _block(self, id: str, deadline: float) -> JobStatus:
+    def _can_block(self, job: JobStatus) -> bool:
+        """A job can be scheduled for days, so such waits leave one connection to the others."""
+        free = MAX_BLOCKED - len(self._blocked)
+        if job.id is None:
+            return free > 1 and time.monotonic() >= self._polls_names_until
+        return free > 0
+
+    async def _block(self, id: str, job: JobStatus, deadline: float) -> JobStatus:
+        """Returns the next status of a job, or the same if the server cannot block for it."""
+        words: Command = ["NAME", id, "BLOCK", BLOCK_MS] if job.id is None else [id, "BLOCK", BLOCK_MS]
+        if job.id is None and job.due is not None and job.revision:
+            # The name of a recurring schedule moves on to its next job, so the wait must learn the ID of this one.
+            words = [*words, "SINCE", job.revision]
         token = object()
         self._blocked.add(token)
         try:
-            return _parse(await self._waits.call([*self._lookup, id, "BLOCK", BLOCK_MS], deadline))
+            return _parse(await self._waits.call([*self._lookup, *words], deadline))
+        except redis.ResponseError as error:
+            if job.id is not None or not _cannot_block_by_name(error):
+                raise
+            self._polls_names_until = time.monotonic() + POLLS_NAMES_FOR
+            return job
         finally:
             self._blocked.discard(token)

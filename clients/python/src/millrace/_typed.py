@@ -8,16 +8,14 @@ import time
 from dataclasses import dataclass
 from typing import Any
 
-from ._job import Duration, Job, PermanentError, check, check_name, check_timeout, delay_milliseconds
+from ._job import Duration, Job, PermanentError, check_timeout, delay_milliseconds
 from ._json import decode_json, encode_json
 from ._link import run_blocking
 from ._queue import AsyncQueue, Queue, adding_typed
 from ._results import Dropped
 from ._sender import DEFAULT_TIMEOUT
+from ._typed_fields import MAX_PRIORITY, TYPE, encode_job
 
-MAX_PRIORITY = 255
-
-_TYPE = re.compile(r"[^\s\x00-\x1f\x7f-\x9f]+")
 _PRIORITY = re.compile(r"[0-9]{1,3}")
 
 
@@ -54,7 +52,7 @@ def add_typed_job(
     With a delay, it also adds nothing while id finds a job that is unfinished or in the history.
     """
     _reject(queue, AsyncQueue, "add_typed_job_async")
-    fields = _encode_job(type, data, key, unique, priority)
+    fields = encode_job(type, data, key, unique, priority)
     delay = _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = run_blocking(_preflight(queue._queue, fields, timeout))
@@ -79,7 +77,7 @@ async def add_typed_job_async(
 ) -> str:
     """See add_typed_job."""
     _reject(queue, Queue, "add_typed_job")
-    fields = _encode_job(type, data, key, unique, priority)
+    fields = encode_job(type, data, key, unique, priority)
     delay = _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = await _preflight(queue, fields, timeout)
@@ -125,12 +123,6 @@ async def typed_result_async(queue: AsyncQueue, id: str, *, timeout: Duration | 
     return _decode_result(id, await queue.result(id, timeout=timeout))
 
 
-def check_type(type: str) -> str:
-    is_type = isinstance(type, str) and _TYPE.fullmatch(type) is not None
-    check(is_type, "the type", "a non-empty string without whitespace or control characters", type)
-    return type
-
-
 def decode_data(job: Job) -> Any:
     try:
         return decode_json("the field data", job.fields["data"])
@@ -145,23 +137,6 @@ def not_typed(job: Job, reason: str) -> PermanentError:
 def _reject(queue: object, kind: type, function: str) -> None:
     if isinstance(queue, kind):
         raise TypeError(f"for the class {kind.__name__}, use {function}")
-
-
-def _encode_job(type: str, data: object, key: str | None, unique: str | None, priority: int | None) -> dict[str, str]:
-    fields = {"type": check_type(type), "data": encode_json("the data", data)}
-    if key is not None:
-        fields["key"] = check_name("key", key)
-    if unique is not None:
-        fields["unique"] = " ".join([type, check_name("unique", unique)])  # unlike format, this uses an enum's value
-    if priority is not None:
-        if key is not None:
-            raise ValueError("a job cannot have both key and priority: a queue is either ordered or prioritized")
-        is_integer = isinstance(priority, int) and not isinstance(priority, bool)
-        check(
-            is_integer and 0 <= priority <= MAX_PRIORITY, "priority", f"an integer from 0 to {MAX_PRIORITY}", priority
-        )
-        fields["priority"] = str(int(priority))
-    return fields
 
 
 def _check_delay(unique: str | None, delay: Duration | None, every: Duration | None) -> Duration | None:
@@ -191,7 +166,7 @@ async def _preflight(queue: AsyncQueue, fields: dict[str, str], timeout: Duratio
 
 def _decode_job(job: Job) -> TypedJob:
     fields = job.fields
-    if not _TYPE.fullmatch(fields.get("type", "")):
+    if not TYPE.fullmatch(fields.get("type", "")):
         raise not_typed(job, "the field type is missing or invalid")
     if "data" not in fields:
         raise not_typed(job, "the field data is missing")
