@@ -83,9 +83,9 @@ func newJobWait() *cobra.Command {
 	c := newClientCommand("wait stream id|name", "Wait for the outcome of a job",
 		"  millrace job wait jobs 1798761600000-0 --timeout 5m")
 	c.Long = "Wait for the outcome of a job, through any outage, and show it. The exit code is\n" +
-		"0 if the job is done, 3 if it is dead or parked, 4 if it is cancelled, 5 if it\n" +
-		"is unknown, and 6 if it is unfinished after --timeout. A finished job is unknown\n" +
-		"unless its group has --history."
+		"0 if the job is done, 3 if it is dead, parked or blocked by a failed dependency,\n" +
+		"4 if it is cancelled, 5 if it is unknown, and 6 if it is unfinished after\n" +
+		"--timeout. A finished job is unknown unless its group has --history."
 	ref := c.addJobRef()
 	var timeout time.Duration
 	c.own.Flags.Var(lengthFlag(&timeout), "timeout", "stop waiting after this `duration`")
@@ -98,6 +98,9 @@ func newJobWait() *cobra.Command {
 				return err
 			}
 			err = output.write(c.OutOrStdout(), j, j.String())
+			if d, blocked := j.Blocker(); blocked {
+				return fmt.Errorf("%w by its dependency %s, which is %s", outcomeError(xqreply.JobBlocked), d.Name, d.State)
+			}
 			if j.State != xqreply.JobDone { // a closed pipe must not turn this into a success
 				return outcomeError(j.State)
 			}
@@ -124,7 +127,7 @@ func (e outcomeError) Error() string {
 
 func (e outcomeError) exitCode() int {
 	switch e {
-	case xqreply.JobDead, xqreply.JobParked:
+	case xqreply.JobDead, xqreply.JobParked, xqreply.JobBlocked:
 		return exitJobFailed
 	case xqreply.JobCancelled:
 		return exitJobCancelled
@@ -137,8 +140,11 @@ func (e outcomeError) exitCode() int {
 var errFilterWithIDs = usageError{errors.New("--filter cannot be combined with IDs or names")}
 
 func newJobRetry() *cobra.Command {
-	c := newClientCommand("retry stream id|name ...", "Retry parked jobs, or end the delay of retrying or returned ones",
+	c := newClientCommand("retry stream id|name ...", "Retry parked jobs, end the delay of retrying ones, or run blocked ones",
 		"  millrace job retry jobs 1798761600000-0\n  millrace job retry jobs --all\n  millrace job retry jobs --filter type=mail")
+	c.Long = "Retry parked jobs, or end the delay of retrying or returned ones. If you name a\n" +
+		"job that is blocked by a failed dependency, it runs now, without its failed or\n" +
+		"unfinished dependencies. --all and --filter never do that."
 	group, filters := c.addQueue(), c.addJobFilter()
 	all := c.own.Flags.Bool("all", false, "retry all jobs that are parked, retrying or returned now, oldest first")
 	c.Args = func(cmd *cobra.Command, args []string) error {
@@ -168,7 +174,8 @@ func newJobCancel() *cobra.Command {
 	c := newClientCommand("cancel stream id ...", "Cancel jobs and delete their entries, for all groups",
 		"  millrace job cancel jobs 1798761600000-0\n  millrace job cancel jobs report\n  millrace job cancel jobs --filter type=mail")
 	c.Long = "Cancel jobs and delete their entries, for all groups. The name of a schedule\nworks in place of an ID. With --filter, the command counts the unfinished jobs\n" +
-		"that match, asks, and cancels only those. It keeps recurring schedules."
+		"that match, asks, and cancels only those. It keeps recurring schedules.\n" +
+		"Jobs that wait for a canceled job are canceled too, unless they have ALWAYS."
 	group, filters := c.addQueue(), c.addJobFilter()
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		switch {

@@ -41,6 +41,7 @@ var describedCalls = []struct{ operation, query, body string }{
 	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}", "", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}/follow", "", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/named-jobs/{name}", "", ""},
+	{"POST /v1/streams/{stream}/groups/{group}/jobs/{id}/retry", "", ""},
 	{"POST /v1/streams/{stream}/jobs/{id}/cancel", "", ""},
 	{"PUT /v1/streams/{stream}/schedules/{name}", "", `{"every_ms": 3600000, "fields": {"f": "v"}}`},
 	{"GET /v1/streams/{stream}/schedules", "", ""},

@@ -1,7 +1,9 @@
 package xqreply
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,6 +25,9 @@ const (
 	JobCancelled = "cancelled"
 	JobUnknown   = "unknown"
 )
+
+// JobBlocked is the state of a dependency that is blocked itself. XQ.JOB reports that job as scheduled.
+const JobBlocked = "blocked"
 
 // Job is the reply of XQ.JOB. A field that does not apply has its zero value.
 type Job struct {
@@ -51,8 +56,28 @@ type Waits struct {
 	After     []Dependency // XQ.JOBS omits them
 }
 
-// Dependency is a job that another one waits for. Its state is that of a job, or "blocked".
+// Dependency is a job that another one waits for. Its state is that of a job, or JobBlocked.
 type Dependency struct{ Name, State string }
+
+// Failed reports whether the dependency cannot succeed without an operator.
+func (d Dependency) Failed() bool { return d.State != JobDone && !Job{State: d.State}.Ongoing() }
+
+// FailedFirst returns the dependencies in the order for a list that may be cut: the blocker, other
+// failed ones, unfinished ones, and those that have succeeded.
+func (w *Waits) FailedFirst() []Dependency {
+	rank := func(d Dependency) int {
+		switch {
+		case w.BlockedBy != nil && d.Name == *w.BlockedBy:
+			return 0
+		case d.Failed():
+			return 1
+		case d.State != JobDone:
+			return 2
+		}
+		return 3
+	}
+	return slices.SortedStableFunc(slices.Values(w.After), func(a, b Dependency) int { return cmp.Compare(rank(a), rank(b)) })
+}
 
 // Blocked reports whether the job waits for one that has failed.
 func (j Job) Blocked() bool { return j.Waits != nil && j.Waits.BlockedBy != nil }
@@ -66,7 +91,8 @@ func (j Job) Active() bool {
 func (j Job) Returned() bool { return j.State == JobWaiting && j.Due != 0 }
 
 // CanBlock reports whether XQ.JOB can wait for a change of an ongoing job. Otherwise the caller must poll.
-func (j Job) CanBlock() bool { return j.State != JobScheduled && j.Revision != "" }
+// A scheduled job needs BLOCK with NAME, which topics and servers before 0.9.0 reject.
+func (j Job) CanBlock() bool { return j.Revision != "" }
 
 // Ongoing reports whether the job is active, or scheduled and not blocked, so that its state will change without an operator.
 func (j Job) Ongoing() bool { return j.Active() || j.State == JobScheduled && !j.Blocked() }

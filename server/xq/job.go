@@ -2,7 +2,9 @@ package xq
 
 import (
 	"cmp"
+	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/errcode"
@@ -70,7 +72,25 @@ func lacksQueue(err error) bool { return errcode.Is(err, errcode.NoGroup, errcod
 
 // AwaitJob is like Job, but blocks while the job is active and, unless since is empty, has that revision.
 func (c Client) AwaitJob(stream, group, id, since string, timeout time.Duration) (xqreply.Job, error) {
-	args := []any{"XQ.JOB", stream, group, id, "BLOCK", max(timeout.Milliseconds(), 1)}
+	return c.await([]any{"XQ.JOB", stream, group, id}, since, timeout)
+}
+
+// ErrMustPoll is returned by AwaitNamedJob for a topic, and for a server before 0.9.0.
+var ErrMustPoll = errors.New("XQ.JOB cannot block with NAME")
+
+// AwaitNamedJob is like AwaitJob for a name. It also blocks while the job is scheduled, unless a
+// failed dependency blocks the job.
+func (c Client) AwaitNamedJob(stream, group, name, since string, timeout time.Duration) (xqreply.Job, error) {
+	j, err := c.await([]any{"XQ.JOB", stream, group, "NAME", name}, since, timeout)
+	reply := redisconn.ReplyOf(err) // neither rejection has a code of its own
+	if strings.HasPrefix(reply, "ERR syntax error") || strings.HasPrefix(reply, "ERR XQ.JOB cannot block") || errcode.IsBelowLevel(err) {
+		return j, ErrMustPoll
+	}
+	return j, err
+}
+
+func (c Client) await(args []any, since string, timeout time.Duration) (xqreply.Job, error) {
+	args = append(args, "BLOCK", max(timeout.Milliseconds(), 1))
 	if since != "" {
 		args = append(args, "SINCE", since)
 	}

@@ -10,6 +10,7 @@ import (
 )
 
 // CancelJob cancels a job for all groups, and reports whether it did. ref is as in FindJob.
+// The server then cancels the jobs that wait for it.
 func (c Client) CancelJob(stream, ref string) (bool, error) {
 	others, err := c.CancelJobs(stream, ref)
 	return len(others) == 0 && err == nil, err
@@ -17,12 +18,20 @@ func (c Client) CancelJob(stream, ref string) (bool, error) {
 
 // CancelJobs is like CancelJob, and returns the references that it has not canceled.
 func (c Client) CancelJobs(stream string, refs ...string) (others []string, err error) {
+	if len(refs) > 1 {
+		names := slices.DeleteFunc(slices.Clone(refs), xqreply.IsFullID)
+		canceled, err := c.cancelWaiting(stream, c.namesWhere(stream, names, func(j xqreply.Job) bool { return j.Waits != nil }))
+		refs = without(refs, canceled)
+		if err != nil {
+			return refs, err
+		}
+	}
 	ids := slices.DeleteFunc(slices.Clone(refs), func(ref string) bool { return !IsID(ref) })
 	aborted, err := c.abort(stream, ids)
 	if err != nil {
 		return refs, err
 	}
-	refs = slices.DeleteFunc(slices.Clone(refs), func(ref string) bool { return slices.Contains(aborted, ref) })
+	refs = without(refs, aborted)
 	for i, ref := range refs {
 		canceled, err := c.cancelIndirectly(stream, ref)
 		if err != nil {
@@ -64,11 +73,13 @@ func (c Client) cancelIndirectly(stream, ref string) (bool, error) {
 		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("check whether %s was added by a schedule, or redriven with a new ID: %w", ref, err)
-	case len(info.Groups) == 0:
-		return c.cancelEarly(stream, ref)
+	}
+	queues := workQueuesOf(info)
+	if len(queues) == 0 {
+		return c.cancelEarly(stream, ref, len(info.Groups) > 0)
 	}
 	var ids []string
-	for _, g := range workQueuesOf(info) {
+	for _, g := range queues {
 		j, err := c.FindJob(stream, g.Name, ref)
 		for err == nil && j.ID != "" && !slices.Contains(ids, j.ID) {
 			ids = append(ids, j.ID)
@@ -85,7 +96,9 @@ func (c Client) cancelIndirectly(stream, ref string) (bool, error) {
 }
 
 // cancelEarly cancels a job that waits for the first worker, which will create its group.
-func (c Client) cancelEarly(stream, ref string) (bool, error) {
+// XQ.ABORT comes first, because XDEL would block the job's dependents instead of canceling them.
+// If the stream has plain groups, an entry without dependents may be no job, and stays.
+func (c Client) cancelEarly(stream, ref string, hasGroups bool) (bool, error) {
 	j, err := c.FindJob(stream, "", ref)
 	if errcode.Is(err, errcode.NoGroup) {
 		return false, nil
@@ -93,8 +106,8 @@ func (c Client) cancelEarly(stream, ref string) (bool, error) {
 	if err != nil || j.State != xqreply.JobWaiting {
 		return false, err
 	}
-	if aborted, err := c.abort(stream, []string{j.ID}); err != nil || aborted != nil {
-		return err == nil, err
+	if aborted, err := c.abort(stream, []string{j.ID}); err != nil || aborted != nil || hasGroups {
+		return aborted != nil, err
 	}
 	return c.once("XDEL", stream, j.ID).Bool()
 }

@@ -12,17 +12,18 @@ type Cancellation struct {
 	Queue
 	IDs       []string
 	Schedules map[string]int64 // the due times of one-off schedules, by name
+	Waiting   []string         // the names of jobs that wait for others
 
 	only *filter.Filter
 }
 
 // Len returns the number of jobs.
-func (p *Cancellation) Len() int { return len(p.IDs) + len(p.Schedules) }
+func (p *Cancellation) Len() int { return len(p.IDs) + len(p.Schedules) + len(p.Waiting) }
 
 // PlanCancellation lists the unfinished jobs that pass a filter. It omits recurring schedules.
 func (c Client) PlanCancellation(q Queue, only *filter.Filter) (p Cancellation, err error) {
 	p = Cancellation{Queue: q, only: only}
-	if p.Schedules, err = c.oneOffSchedules(q, only); err != nil {
+	if p.Schedules, p.Waiting, err = c.oneOffJobs(q, only); err != nil {
 		return p, err
 	}
 	p.IDs, err = c.UnfinishedJobs(q, only)
@@ -45,19 +46,28 @@ func (c Client) UnfinishedJobs(q Queue, only *filter.Filter) (ids []string, _ er
 	return slices.Compact(ids), nil
 }
 
-func (c Client) oneOffSchedules(q Queue, only *filter.Filter) (map[string]int64, error) {
-	due := map[string]int64{}
-	return due, c.EachJob(q, xqreply.JobScheduled, only, func(j FullJob) bool {
-		if !j.Recurs {
+// oneOffJobs returns the due times of one-off schedules, and the names of the jobs that wait for others.
+// Those with ALWAYS come first, because canceling another job can release them.
+func (c Client) oneOffJobs(q Queue, only *filter.Filter) (due map[string]int64, waiting []string, err error) {
+	due = map[string]int64{}
+	var always []string
+	err = c.EachJob(q, xqreply.JobScheduled, only, func(j FullJob) bool {
+		switch {
+		case j.Waits != nil && j.Waits.Always:
+			always = append(always, j.Name)
+		case j.Waits != nil:
+			waiting = append(waiting, j.Name)
+		case !j.Recurs:
 			due[j.Name] = j.Due
 		}
 		return true
 	})
+	return due, append(always, waiting...), err
 }
 
 // CancelPlanned cancels the jobs of a plan that are still unfinished, and returns their number, also with an error.
 func (c Client) CancelPlanned(p Cancellation) (canceled int, err error) {
-	if len(p.Schedules) > 0 {
+	if len(p.Schedules)+len(p.Waiting) > 0 {
 		canceled, err = c.cancelSchedules(&p)
 	}
 	// Newest first: canceling a job releases the next one with its ORDERBY value, which could then run.
@@ -75,9 +85,20 @@ func (c Client) CancelPlanned(p Cancellation) (canceled int, err error) {
 
 // cancelSchedules skips the schedules that were replaced since the plan. It adds the jobs of those that have become due to p.IDs.
 func (c Client) cancelSchedules(p *Cancellation) (canceled int, _ error) {
-	current, err := c.oneOffSchedules(p.Queue, p.only)
+	current, waiting, err := c.oneOffJobs(p.Queue, p.only)
 	if err != nil {
 		return 0, err
+	}
+	unplanned := without(waiting, p.Waiting)
+	names, err := c.cancelWaiting(p.Stream, without(waiting, unplanned))
+	canceled = len(names)
+	if err != nil {
+		return canceled, err
+	}
+	for _, name := range without(p.Waiting, names) {
+		if err := c.planAdded(p, name, 0); err != nil {
+			return canceled, err
+		}
 	}
 	for name, due := range p.Schedules {
 		now, listed := current[name]
@@ -94,17 +115,22 @@ func (c Client) cancelSchedules(p *Cancellation) (canceled int, _ error) {
 				continue
 			}
 		}
-		j, err := c.NamedJob(p.Stream, p.Group, name)
-		var added []FullJob
-		if err == nil && j.ID != "" && idOf(j).Ms >= uint64(max(due, 0)) { // an earlier job is from another schedule
-			added, err = c.Matching(p.Queue, []xqreply.Job{j}, p.only)
-		}
-		if err != nil {
+		if err := c.planAdded(p, name, due); err != nil {
 			return canceled, err
-		}
-		if len(added) > 0 {
-			p.IDs = append(p.IDs, j.ID)
 		}
 	}
 	return canceled, nil
+}
+
+// planAdded adds to p.IDs the job that was added under a name since the plan, if there is one.
+func (c Client) planAdded(p *Cancellation, name string, due int64) error {
+	j, err := c.NamedJob(p.Stream, p.Group, name)
+	if err != nil || j.ID == "" || idOf(j).Ms < uint64(max(due, 0)) { // an earlier job is from another schedule
+		return err
+	}
+	added, err := c.Matching(p.Queue, []xqreply.Job{j}, p.only)
+	if len(added) > 0 {
+		p.IDs = append(p.IDs, j.ID)
+	}
+	return err
 }

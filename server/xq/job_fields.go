@@ -30,7 +30,7 @@ type FullJob struct {
 // fieldsBatch is how many entries one pipeline reads.
 const fieldsBatch = 100
 
-// WithFields adds the fields to some jobs, or to consecutive schedules. It omits those that the node refuses to read.
+// WithFields adds the fields to some jobs, or to consecutive scheduled ones. It omits those that the node refuses to read.
 func (c Client) WithFields(q Queue, jobs []xqreply.Job) ([]FullJob, error) {
 	all := make([]FullJob, len(jobs))
 	for i, j := range jobs {
@@ -89,6 +89,14 @@ func (j *FullJob) addDeadLetter(fields [][]byte) {
 }
 
 func (c Client) readSchedules(stream string, jobs []FullJob) error {
+	// XQ.JOBS lists the jobs that wait for others last, and with their fields.
+	for ; len(jobs) > 0 && jobs[len(jobs)-1].Waits != nil; jobs = jobs[:len(jobs)-1] {
+		j := &jobs[len(jobs)-1]
+		j.Fields = bytesOf(redisconn.Args(j.Waits.Fields))
+	}
+	if len(jobs) == 0 {
+		return nil
+	}
 	found, err := c.Scheduled(stream, strconv.FormatInt(jobs[0].Due, 10), nameBefore(jobs[0].Name), len(jobs))
 	if redisconn.IsFailure(err) {
 		return err

@@ -143,7 +143,8 @@ func (x *NamedJobRequest) GetName() string {
 	return ""
 }
 
-// The state of a job. Fields that do not apply are absent. A read token shows only id, state, progress, result and result_dropped.
+// The state of a job. Fields that do not apply are absent. A read token shows only id, state, progress, result, result_dropped
+// and blocked.
 type Job struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    *string                `protobuf:"bytes,1,opt,name=id,proto3,oneof" json:"id,omitempty"`
@@ -167,7 +168,11 @@ type Job struct {
 	// True if the job is done, but its result could not be stored, usually because it was too large.
 	ResultDropped *bool `protobuf:"varint,12,opt,name=result_dropped,json=resultDropped,proto3,oneof" json:"result_dropped,omitempty"`
 	// The name of a schedule in a list.
-	Name          *string `protobuf:"bytes,13,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	Name *string `protobuf:"bytes,13,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	// True if a failed dependency blocks the job. It stays scheduled until that dependency succeeds, or the job is retried or cancelled.
+	Blocked *bool `protobuf:"varint,14,opt,name=blocked,proto3,oneof" json:"blocked,omitempty"`
+	// What the job waits for, if it is scheduled after other jobs. Such a job has no id and no due_ms.
+	Waits         *JobWaits `protobuf:"bytes,15,opt,name=waits,proto3,oneof" json:"waits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -293,6 +298,280 @@ func (x *Job) GetName() string {
 	return ""
 }
 
+func (x *Job) GetBlocked() bool {
+	if x != nil && x.Blocked != nil {
+		return *x.Blocked
+	}
+	return false
+}
+
+func (x *Job) GetWaits() *JobWaits {
+	if x != nil {
+		return x.Waits
+	}
+	return nil
+}
+
+// What a scheduled job waits for.
+type JobWaits struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group in which the dependencies must succeed.
+	Group string `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// True if the job also runs after dependencies have failed or were cancelled.
+	Always bool `protobuf:"varint,2,opt,name=always,proto3" json:"always,omitempty"`
+	// The number of dependencies that have not succeeded.
+	Remaining int64 `protobuf:"varint,3,opt,name=remaining,proto3" json:"remaining,omitempty"`
+	// The name of a failed dependency, if the job is blocked.
+	BlockedBy *string `protobuf:"bytes,4,opt,name=blocked_by,json=blockedBy,proto3,oneof" json:"blocked_by,omitempty"`
+	// The dependencies: first the failed ones, then the unfinished ones. It is empty in a list of jobs.
+	After []*JobDependency `protobuf:"bytes,5,rep,name=after,proto3" json:"after,omitempty"`
+	// The fields of the job.
+	Fields        []*Field `protobuf:"bytes,6,rep,name=fields,proto3" json:"fields,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobWaits) Reset() {
+	*x = JobWaits{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobWaits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobWaits) ProtoMessage() {}
+
+func (x *JobWaits) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobWaits.ProtoReflect.Descriptor instead.
+func (*JobWaits) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *JobWaits) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *JobWaits) GetAlways() bool {
+	if x != nil {
+		return x.Always
+	}
+	return false
+}
+
+func (x *JobWaits) GetRemaining() int64 {
+	if x != nil {
+		return x.Remaining
+	}
+	return 0
+}
+
+func (x *JobWaits) GetBlockedBy() string {
+	if x != nil && x.BlockedBy != nil {
+		return *x.BlockedBy
+	}
+	return ""
+}
+
+func (x *JobWaits) GetAfter() []*JobDependency {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+func (x *JobWaits) GetFields() []*Field {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+// A job that another one waits for.
+type JobDependency struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The state of the job, or blocked.
+	State         string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobDependency) Reset() {
+	*x = JobDependency{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobDependency) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobDependency) ProtoMessage() {}
+
+func (x *JobDependency) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobDependency.ProtoReflect.Descriptor instead.
+func (*JobDependency) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *JobDependency) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *JobDependency) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+type RetryJobRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// The ID or the name of the job.
+	Id            string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryJobRequest) Reset() {
+	*x = RetryJobRequest{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryJobRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryJobRequest) ProtoMessage() {}
+
+func (x *RetryJobRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryJobRequest.ProtoReflect.Descriptor instead.
+func (*RetryJobRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RetryJobRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *RetryJobRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *RetryJobRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+type RetryJobResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False if the job is not parked, retrying, returned or blocked. Then nothing has changed.
+	Retried bool `protobuf:"varint,1,opt,name=retried,proto3" json:"retried,omitempty"`
+	// True if the job was blocked, and now runs without its failed or unfinished dependencies.
+	WithoutDependencies bool `protobuf:"varint,2,opt,name=without_dependencies,json=withoutDependencies,proto3" json:"without_dependencies,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *RetryJobResponse) Reset() {
+	*x = RetryJobResponse{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryJobResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryJobResponse) ProtoMessage() {}
+
+func (x *RetryJobResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryJobResponse.ProtoReflect.Descriptor instead.
+func (*RetryJobResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *RetryJobResponse) GetRetried() bool {
+	if x != nil {
+		return x.Retried
+	}
+	return false
+}
+
+func (x *RetryJobResponse) GetWithoutDependencies() bool {
+	if x != nil {
+		return x.WithoutDependencies
+	}
+	return false
+}
+
 type CancelJobRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
@@ -304,7 +583,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[3]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -316,7 +595,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[3]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -329,7 +608,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CancelJobRequest) GetStream() string {
@@ -356,7 +635,7 @@ type CancelJobResponse struct {
 
 func (x *CancelJobResponse) Reset() {
 	*x = CancelJobResponse{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[4]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -368,7 +647,7 @@ func (x *CancelJobResponse) String() string {
 func (*CancelJobResponse) ProtoMessage() {}
 
 func (x *CancelJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[4]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -381,7 +660,7 @@ func (x *CancelJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobResponse.ProtoReflect.Descriptor instead.
 func (*CancelJobResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CancelJobResponse) GetCancelled() bool {
@@ -407,7 +686,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +698,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,7 +711,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListJobsRequest) GetStream() string {
@@ -481,7 +760,7 @@ type ListJobsResponse struct {
 
 func (x *ListJobsResponse) Reset() {
 	*x = ListJobsResponse{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -493,7 +772,7 @@ func (x *ListJobsResponse) String() string {
 func (*ListJobsResponse) ProtoMessage() {}
 
 func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -506,7 +785,7 @@ func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsResponse.ProtoReflect.Descriptor instead.
 func (*ListJobsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListJobsResponse) GetJobs() []*Job {
@@ -533,7 +812,7 @@ type CountJobsRequest struct {
 
 func (x *CountJobsRequest) Reset() {
 	*x = CountJobsRequest{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -545,7 +824,7 @@ func (x *CountJobsRequest) String() string {
 func (*CountJobsRequest) ProtoMessage() {}
 
 func (x *CountJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -558,7 +837,7 @@ func (x *CountJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountJobsRequest.ProtoReflect.Descriptor instead.
 func (*CountJobsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CountJobsRequest) GetStream() string {
@@ -595,7 +874,7 @@ type JobCounts struct {
 
 func (x *JobCounts) Reset() {
 	*x = JobCounts{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +886,7 @@ func (x *JobCounts) String() string {
 func (*JobCounts) ProtoMessage() {}
 
 func (x *JobCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +899,7 @@ func (x *JobCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCounts.ProtoReflect.Descriptor instead.
 func (*JobCounts) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *JobCounts) GetScheduled() int64 {
@@ -690,7 +969,7 @@ var File_millrace_v1_jobs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\n" +
-	"\x16millrace/v1/jobs.proto\x12\vmillrace.v1\"J\n" +
+	"\x16millrace/v1/jobs.proto\x12\vmillrace.v1\x1a\x17millrace/v1/types.proto\"J\n" +
 	"\n" +
 	"JobRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
@@ -699,7 +978,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x0fNamedJobRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"\xac\x04\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\x93\x05\n" +
 	"\x03Job\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tH\x00R\x02id\x88\x01\x01\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1f\n" +
@@ -717,7 +996,9 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"redrivenAs\x88\x01\x01\x12*\n" +
 	"\x0eresult_dropped\x18\f \x01(\bH\n" +
 	"R\rresultDropped\x88\x01\x01\x12\x17\n" +
-	"\x04name\x18\r \x01(\tH\vR\x04name\x88\x01\x01B\x05\n" +
+	"\x04name\x18\r \x01(\tH\vR\x04name\x88\x01\x01\x12\x1d\n" +
+	"\ablocked\x18\x0e \x01(\bH\fR\ablocked\x88\x01\x01\x120\n" +
+	"\x05waits\x18\x0f \x01(\v2\x15.millrace.v1.JobWaitsH\rR\x05waits\x88\x01\x01B\x05\n" +
 	"\x03_idB\v\n" +
 	"\t_attemptsB\v\n" +
 	"\t_consumerB\t\n" +
@@ -730,7 +1011,29 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\b_dead_idB\x0e\n" +
 	"\f_redriven_asB\x11\n" +
 	"\x0f_result_droppedB\a\n" +
-	"\x05_name\":\n" +
+	"\x05_nameB\n" +
+	"\n" +
+	"\b_blockedB\b\n" +
+	"\x06_waits\"\xe7\x01\n" +
+	"\bJobWaits\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
+	"\x06always\x18\x02 \x01(\bR\x06always\x12\x1c\n" +
+	"\tremaining\x18\x03 \x01(\x03R\tremaining\x12\"\n" +
+	"\n" +
+	"blocked_by\x18\x04 \x01(\tH\x00R\tblockedBy\x88\x01\x01\x120\n" +
+	"\x05after\x18\x05 \x03(\v2\x1a.millrace.v1.JobDependencyR\x05after\x12*\n" +
+	"\x06fields\x18\x06 \x03(\v2\x12.millrace.v1.FieldR\x06fieldsB\r\n" +
+	"\v_blocked_by\"9\n" +
+	"\rJobDependency\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\"O\n" +
+	"\x0fRetryJobRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\tR\x02id\"_\n" +
+	"\x10RetryJobResponse\x12\x18\n" +
+	"\aretried\x18\x01 \x01(\bR\aretried\x121\n" +
+	"\x14without_dependencies\x18\x02 \x01(\bR\x13withoutDependencies\":\n" +
 	"\x10CancelJobRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\"1\n" +
@@ -760,14 +1063,15 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\tcancelled\x18\b \x01(\x03R\tcancelled\x12\x1d\n" +
 	"\ahistory\x18\t \x01(\bH\x00R\ahistory\x88\x01\x01B\n" +
 	"\n" +
-	"\b_history2\xfa\x02\n" +
+	"\b_history2\xc0\x03\n" +
 	"\x04Jobs\x120\n" +
 	"\x03Get\x12\x17.millrace.v1.JobRequest\x1a\x10.millrace.v1.Job\x12;\n" +
 	"\tGetByName\x12\x1c.millrace.v1.NamedJobRequest\x1a\x10.millrace.v1.Job\x125\n" +
 	"\x06Follow\x12\x17.millrace.v1.JobRequest\x1a\x10.millrace.v1.Job0\x01\x12G\n" +
 	"\x06Cancel\x12\x1d.millrace.v1.CancelJobRequest\x1a\x1e.millrace.v1.CancelJobResponse\x12C\n" +
 	"\x04List\x12\x1c.millrace.v1.ListJobsRequest\x1a\x1d.millrace.v1.ListJobsResponse\x12>\n" +
-	"\x05Count\x12\x1d.millrace.v1.CountJobsRequest\x1a\x16.millrace.v1.JobCountsB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
+	"\x05Count\x12\x1d.millrace.v1.CountJobsRequest\x1a\x16.millrace.v1.JobCounts\x12D\n" +
+	"\x05Retry\x12\x1c.millrace.v1.RetryJobRequest\x1a\x1d.millrace.v1.RetryJobResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
 
 var (
 	file_millrace_v1_jobs_proto_rawDescOnce sync.Once
@@ -781,37 +1085,47 @@ func file_millrace_v1_jobs_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_jobs_proto_rawDescData
 }
 
-var file_millrace_v1_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_millrace_v1_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_millrace_v1_jobs_proto_goTypes = []any{
 	(*JobRequest)(nil),        // 0: millrace.v1.JobRequest
 	(*NamedJobRequest)(nil),   // 1: millrace.v1.NamedJobRequest
 	(*Job)(nil),               // 2: millrace.v1.Job
-	(*CancelJobRequest)(nil),  // 3: millrace.v1.CancelJobRequest
-	(*CancelJobResponse)(nil), // 4: millrace.v1.CancelJobResponse
-	(*ListJobsRequest)(nil),   // 5: millrace.v1.ListJobsRequest
-	(*ListJobsResponse)(nil),  // 6: millrace.v1.ListJobsResponse
-	(*CountJobsRequest)(nil),  // 7: millrace.v1.CountJobsRequest
-	(*JobCounts)(nil),         // 8: millrace.v1.JobCounts
+	(*JobWaits)(nil),          // 3: millrace.v1.JobWaits
+	(*JobDependency)(nil),     // 4: millrace.v1.JobDependency
+	(*RetryJobRequest)(nil),   // 5: millrace.v1.RetryJobRequest
+	(*RetryJobResponse)(nil),  // 6: millrace.v1.RetryJobResponse
+	(*CancelJobRequest)(nil),  // 7: millrace.v1.CancelJobRequest
+	(*CancelJobResponse)(nil), // 8: millrace.v1.CancelJobResponse
+	(*ListJobsRequest)(nil),   // 9: millrace.v1.ListJobsRequest
+	(*ListJobsResponse)(nil),  // 10: millrace.v1.ListJobsResponse
+	(*CountJobsRequest)(nil),  // 11: millrace.v1.CountJobsRequest
+	(*JobCounts)(nil),         // 12: millrace.v1.JobCounts
+	(*Field)(nil),             // 13: millrace.v1.Field
 }
 var file_millrace_v1_jobs_proto_depIdxs = []int32{
-	2, // 0: millrace.v1.ListJobsResponse.jobs:type_name -> millrace.v1.Job
-	0, // 1: millrace.v1.Jobs.Get:input_type -> millrace.v1.JobRequest
-	1, // 2: millrace.v1.Jobs.GetByName:input_type -> millrace.v1.NamedJobRequest
-	0, // 3: millrace.v1.Jobs.Follow:input_type -> millrace.v1.JobRequest
-	3, // 4: millrace.v1.Jobs.Cancel:input_type -> millrace.v1.CancelJobRequest
-	5, // 5: millrace.v1.Jobs.List:input_type -> millrace.v1.ListJobsRequest
-	7, // 6: millrace.v1.Jobs.Count:input_type -> millrace.v1.CountJobsRequest
-	2, // 7: millrace.v1.Jobs.Get:output_type -> millrace.v1.Job
-	2, // 8: millrace.v1.Jobs.GetByName:output_type -> millrace.v1.Job
-	2, // 9: millrace.v1.Jobs.Follow:output_type -> millrace.v1.Job
-	4, // 10: millrace.v1.Jobs.Cancel:output_type -> millrace.v1.CancelJobResponse
-	6, // 11: millrace.v1.Jobs.List:output_type -> millrace.v1.ListJobsResponse
-	8, // 12: millrace.v1.Jobs.Count:output_type -> millrace.v1.JobCounts
-	7, // [7:13] is the sub-list for method output_type
-	1, // [1:7] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	3,  // 0: millrace.v1.Job.waits:type_name -> millrace.v1.JobWaits
+	4,  // 1: millrace.v1.JobWaits.after:type_name -> millrace.v1.JobDependency
+	13, // 2: millrace.v1.JobWaits.fields:type_name -> millrace.v1.Field
+	2,  // 3: millrace.v1.ListJobsResponse.jobs:type_name -> millrace.v1.Job
+	0,  // 4: millrace.v1.Jobs.Get:input_type -> millrace.v1.JobRequest
+	1,  // 5: millrace.v1.Jobs.GetByName:input_type -> millrace.v1.NamedJobRequest
+	0,  // 6: millrace.v1.Jobs.Follow:input_type -> millrace.v1.JobRequest
+	7,  // 7: millrace.v1.Jobs.Cancel:input_type -> millrace.v1.CancelJobRequest
+	9,  // 8: millrace.v1.Jobs.List:input_type -> millrace.v1.ListJobsRequest
+	11, // 9: millrace.v1.Jobs.Count:input_type -> millrace.v1.CountJobsRequest
+	5,  // 10: millrace.v1.Jobs.Retry:input_type -> millrace.v1.RetryJobRequest
+	2,  // 11: millrace.v1.Jobs.Get:output_type -> millrace.v1.Job
+	2,  // 12: millrace.v1.Jobs.GetByName:output_type -> millrace.v1.Job
+	2,  // 13: millrace.v1.Jobs.Follow:output_type -> millrace.v1.Job
+	8,  // 14: millrace.v1.Jobs.Cancel:output_type -> millrace.v1.CancelJobResponse
+	10, // 15: millrace.v1.Jobs.List:output_type -> millrace.v1.ListJobsResponse
+	12, // 16: millrace.v1.Jobs.Count:output_type -> millrace.v1.JobCounts
+	6,  // 17: millrace.v1.Jobs.Retry:output_type -> millrace.v1.RetryJobResponse
+	11, // [11:18] is the sub-list for method output_type
+	4,  // [4:11] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_jobs_proto_init() }
@@ -819,15 +1133,17 @@ func file_millrace_v1_jobs_proto_init() {
 	if File_millrace_v1_jobs_proto != nil {
 		return
 	}
+	file_millrace_v1_types_proto_init()
 	file_millrace_v1_jobs_proto_msgTypes[2].OneofWrappers = []any{}
-	file_millrace_v1_jobs_proto_msgTypes[8].OneofWrappers = []any{}
+	file_millrace_v1_jobs_proto_msgTypes[3].OneofWrappers = []any{}
+	file_millrace_v1_jobs_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_jobs_proto_rawDesc), len(file_millrace_v1_jobs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

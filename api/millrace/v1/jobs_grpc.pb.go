@@ -25,6 +25,7 @@ const (
 	Jobs_Cancel_FullMethodName    = "/millrace.v1.Jobs/Cancel"
 	Jobs_List_FullMethodName      = "/millrace.v1.Jobs/List"
 	Jobs_Count_FullMethodName     = "/millrace.v1.Jobs/Count"
+	Jobs_Retry_FullMethodName     = "/millrace.v1.Jobs/Retry"
 )
 
 // JobsClient is the client API for Jobs service.
@@ -38,15 +39,19 @@ type JobsClient interface {
 	Get(ctx context.Context, in *JobRequest, opts ...grpc.CallOption) (*Job, error)
 	// Returns the state of a schedule, or of the latest job that it has added.
 	GetByName(ctx context.Context, in *NamedJobRequest, opts ...grpc.CallOption) (*Job, error)
-	// Streams the state of a job, and then its changes. The call ends after a state other than scheduled, waiting, running or retrying.
-	// Changes in quick succession may be combined.
+	// Streams the state of a job, and then its changes. The call ends after a state other than scheduled, waiting, running or retrying,
+	// or when the job is blocked. Changes in quick succession may be combined.
 	Follow(ctx context.Context, in *JobRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Job], error)
 	// Cancels a job and deletes its entry, for all groups. If the job is running, its worker's next Extend reports it as lost.
+	// Jobs that wait for it are cancelled too, unless they have ALWAYS.
 	Cancel(ctx context.Context, in *CancelJobRequest, opts ...grpc.CallOption) (*CancelJobResponse, error)
 	// Returns a page of the jobs in one state, the finished ones newest first.
 	List(ctx context.Context, in *ListJobsRequest, opts ...grpc.CallOption) (*ListJobsResponse, error)
 	// Returns the number of jobs in each state.
 	Count(ctx context.Context, in *CountJobsRequest, opts ...grpc.CallOption) (*JobCounts, error)
+	// Retries a parked job, or ends the delay of a retrying or returned one. A blocked job runs now, without its failed or
+	// unfinished dependencies. For a dead job, use Groups.Redrive.
+	Retry(ctx context.Context, in *RetryJobRequest, opts ...grpc.CallOption) (*RetryJobResponse, error)
 }
 
 type jobsClient struct {
@@ -126,6 +131,16 @@ func (c *jobsClient) Count(ctx context.Context, in *CountJobsRequest, opts ...gr
 	return out, nil
 }
 
+func (c *jobsClient) Retry(ctx context.Context, in *RetryJobRequest, opts ...grpc.CallOption) (*RetryJobResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RetryJobResponse)
+	err := c.cc.Invoke(ctx, Jobs_Retry_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // JobsServer is the server API for Jobs service.
 // All implementations must embed UnimplementedJobsServer
 // for forward compatibility.
@@ -137,15 +152,19 @@ type JobsServer interface {
 	Get(context.Context, *JobRequest) (*Job, error)
 	// Returns the state of a schedule, or of the latest job that it has added.
 	GetByName(context.Context, *NamedJobRequest) (*Job, error)
-	// Streams the state of a job, and then its changes. The call ends after a state other than scheduled, waiting, running or retrying.
-	// Changes in quick succession may be combined.
+	// Streams the state of a job, and then its changes. The call ends after a state other than scheduled, waiting, running or retrying,
+	// or when the job is blocked. Changes in quick succession may be combined.
 	Follow(*JobRequest, grpc.ServerStreamingServer[Job]) error
 	// Cancels a job and deletes its entry, for all groups. If the job is running, its worker's next Extend reports it as lost.
+	// Jobs that wait for it are cancelled too, unless they have ALWAYS.
 	Cancel(context.Context, *CancelJobRequest) (*CancelJobResponse, error)
 	// Returns a page of the jobs in one state, the finished ones newest first.
 	List(context.Context, *ListJobsRequest) (*ListJobsResponse, error)
 	// Returns the number of jobs in each state.
 	Count(context.Context, *CountJobsRequest) (*JobCounts, error)
+	// Retries a parked job, or ends the delay of a retrying or returned one. A blocked job runs now, without its failed or
+	// unfinished dependencies. For a dead job, use Groups.Redrive.
+	Retry(context.Context, *RetryJobRequest) (*RetryJobResponse, error)
 	mustEmbedUnimplementedJobsServer()
 }
 
@@ -173,6 +192,9 @@ func (UnimplementedJobsServer) List(context.Context, *ListJobsRequest) (*ListJob
 }
 func (UnimplementedJobsServer) Count(context.Context, *CountJobsRequest) (*JobCounts, error) {
 	return nil, status.Error(codes.Unimplemented, "method Count not implemented")
+}
+func (UnimplementedJobsServer) Retry(context.Context, *RetryJobRequest) (*RetryJobResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Retry not implemented")
 }
 func (UnimplementedJobsServer) mustEmbedUnimplementedJobsServer() {}
 func (UnimplementedJobsServer) testEmbeddedByValue()              {}
@@ -296,6 +318,24 @@ func _Jobs_Count_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Jobs_Retry_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RetryJobRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(JobsServer).Retry(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Jobs_Retry_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(JobsServer).Retry(ctx, req.(*RetryJobRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Jobs_ServiceDesc is the grpc.ServiceDesc for Jobs service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -322,6 +362,10 @@ var Jobs_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Count",
 			Handler:    _Jobs_Count_Handler,
+		},
+		{
+			MethodName: "Retry",
+			Handler:    _Jobs_Retry_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

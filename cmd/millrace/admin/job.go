@@ -36,6 +36,7 @@ type Job struct {
 	DeadID        string        `json:"dead_id"`
 	RedrivenAs    string        `json:"redriven_as"`
 	Failed        []Attempt     `json:"failed_attempts"` // the latest five, oldest first
+	Waits         *Waits        `json:"waits"`           // nil unless the job waits for others
 	Contents
 }
 
@@ -44,7 +45,7 @@ func jobOf(group string, j xqreply.Job) Job {
 		ID: j.ID, Group: display.Text(group), State: j.State, Attempts: j.Attempts, Consumer: display.Text(j.Consumer),
 		DueMs: j.Due, FinishedMs: j.Finished, Error: display.Text(j.Error),
 		Progress: (*display.Text)(j.Progress), Result: (*display.Text)(j.Result), ResultDropped: j.ResultDropped,
-		DeadID: j.DeadID, RedrivenAs: j.RedrivenAs, Failed: attemptsOf(j.Failed),
+		DeadID: j.DeadID, RedrivenAs: j.RedrivenAs, Failed: attemptsOf(j.Failed), Waits: waitsOf(j.Waits),
 	}
 }
 
@@ -66,6 +67,10 @@ func (j Job) String() string {
 		{"progress", formatOptional(j.Progress)}, {"result", result},
 		{"dead letter", j.DeadID}, {"redriven as", j.RedrivenAs},
 	}
+	dependencies := ""
+	if j.Waits != nil {
+		t, dependencies = append(t, j.Waits.rows()...), j.Waits.dependencies()
+	}
 	for _, a := range j.Failed {
 		t = append(t, []string{"failed", fmt.Sprintf("%s at %s: %s", formatTime(a.EndedMs), a.Consumer, display.Text(errtext.Message(string(a.Error))))})
 	}
@@ -77,7 +82,7 @@ func (j Job) String() string {
 			label = ""
 		}
 	}
-	return slices.DeleteFunc(t, func(row []string) bool { return row[1] == "" }).String()
+	return slices.DeleteFunc(t, func(row []string) bool { return row[1] == "" }).String() + dependencies
 }
 
 // JobRef selects a job.
@@ -159,17 +164,24 @@ const (
 )
 
 // AwaitJob returns the outcome of a job, or its state after a timeout other than 0. It follows a job
-// that was redriven under a new ID.
+// that was redriven under a new ID, and returns a blocked job at once.
 func (a *Admin) AwaitJob(ctx context.Context, r JobRef, timeout time.Duration) (Job, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(timeout, math.MaxInt64))
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	j, err := a.readJob(ctx, &r)
+	pollsName := false
 	for err == nil && ctx.Err() == nil {
+		scheduled := j.State == xqreply.JobScheduled
 		switch {
-		case j.Ongoing() && !j.CanBlock():
+		case j.Ongoing() && (!j.CanBlock() || (scheduled && pollsName)):
 			syncx.Sleep(ctx, jobPoll)
 			j, err = a.readJob(ctx, &r)
+		case j.Ongoing() && scheduled:
+			j, err = a.awaitScheduled(ctx, r, j, min(jobBlock, time.Until(deadline)))
+			if errors.Is(err, xq.ErrMustPoll) {
+				pollsName, err = true, nil
+			}
 		case j.Active(), j.RedrivenAs != "":
 			j, err = a.XQ(ctx).AwaitJob(r.Stream, r.Group, cmp.Or(j.RedrivenAs, j.ID), "", min(jobBlock, time.Until(deadline)))
 		default:
@@ -177,6 +189,22 @@ func (a *Admin) AwaitJob(ctx context.Context, r JobRef, timeout time.Duration) (
 		}
 	}
 	return jobOf(r.Group, j), err
+}
+
+// awaitScheduled blocks on the name of a scheduled job. With an error, it returns j.
+func (a *Admin) awaitScheduled(ctx context.Context, r JobRef, j xqreply.Job, timeout time.Duration) (xqreply.Job, error) {
+	since := j.Revision // to learn the ID, before the name of a recurring schedule moves on to its next job
+	if j.Waits != nil {
+		since = "" // each dependency that succeeds would cost a reply that lists them all
+	}
+	next, err := a.XQ(ctx).AwaitNamedJob(r.Stream, r.Group, r.Job, since, timeout)
+	if errcode.Is(err, errcode.NoGroup, errcode.NotAQueue) { // a scheduled job outlasts its group
+		next, err = a.lookUpJob(ctx, &r)
+	}
+	if err != nil {
+		return j, err
+	}
+	return next, nil
 }
 
 // CancelJobs cancels the unfinished ones among some jobs, given by their IDs or the names of their
@@ -190,10 +218,10 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (D
 		return Done{}, err
 	case err != nil:
 		return Done{}, fmt.Errorf("canceled %s, but not %s: %w", count, strings.Join(others, ", "), err)
-	case others != nil:
+	case len(others) > 0:
 		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
 	}
-	return done(len(refs), "Canceled %s.", count), nil
+	return done(len(refs), "Canceled %s. %s", count, dependentsNote), nil
 }
 
 // CancelMatches cancels the unfinished jobs that pass a filter now, after a confirmation.
@@ -204,7 +232,7 @@ func (a *Admin) CancelMatches(ctx context.Context, stream, group string, only *f
 	}
 	plan, err := a.XQ(ctx).PlanCancellation(xq.Queue{Stream: stream, Group: group}, only)
 	if err == nil && plan.Len() > 0 {
-		err = a.Confirm("cancels " + display.Count(plan.Len(), "job", "jobs") + " for all groups")
+		err = a.Confirm("cancels " + display.Count(plan.Len(), "job", "jobs") + " for all groups, and any jobs that wait for " + display.Plural(plan.Len(), "it", "them"))
 	}
 	if err != nil {
 		return Done{}, err
@@ -214,42 +242,88 @@ func (a *Admin) CancelMatches(ctx context.Context, stream, group string, only *f
 	switch {
 	case err != nil:
 		return Done{}, fmt.Errorf("stopped after canceling %s: %w", count, err)
+	case plan.Len() == 0:
+		return done(0, "Canceled 0 jobs."), nil
 	case canceled < plan.Len():
-		return done(canceled, "Canceled %s. Skipped %d that had finished or were replaced meanwhile.", count, plan.Len()-canceled), nil
+		return done(canceled, "Canceled %s. Skipped %d that had finished or were replaced meanwhile. %s", count, plan.Len()-canceled, dependentsNote), nil
 	}
-	return done(canceled, "Canceled %s.", count), nil
+	return done(canceled, "Canceled %s. %s", count, dependentsNote), nil
 }
 
-// RetryJobs retries the parked, retrying and returned ones among some jobs. It returns an error if there are others.
+// RetryJobs retries the parked, retrying and returned ones among some jobs, and runs the blocked ones
+// without their failed dependencies. It returns an error if there are others.
 func (a *Admin) RetryJobs(ctx context.Context, stream, group string, refs []string) (Done, error) {
-	group, err := a.chooseQueue(ctx, stream, group)
-	if err != nil {
-		return Done{}, err
+	group, noQueue := a.chooseQueue(ctx, stream, group)
+	if noQueue != nil && !errors.Is(noQueue, errNoQueue) {
+		return Done{}, noQueue
 	}
 	refs = slices.Compact(slices.Sorted(slices.Values(refs)))
-	ids := make([]string, len(refs))
-	for i, ref := range refs {
+	var added, ids, waiting []string
+	jobs := map[string]xqreply.Job{}
+	for _, ref := range refs {
 		j, err := a.XQ(ctx).FindJob(stream, group, ref)
+		switch {
+		case j.Waits != nil: // it needs no work queue, because deleting the group blocks jobs too
+			waiting, jobs[ref] = append(waiting, ref), j
+		case noQueue != nil || err != nil:
+			return Done{}, cmp.Or(noQueue, err)
+		default:
+			added, ids = append(added, ref), append(ids, cmp.Or(j.ID, "0-0"))
+		}
+	}
+	var r retries
+	if len(ids) > 0 { // first, so that a job that they unblock waits for them
+		retried, err := a.XQ(ctx).Retry(stream, group, ids...)
 		if err != nil {
 			return Done{}, err
 		}
-		ids[i] = cmp.Or(j.ID, "0-0")
-	}
-	retried, err := a.XQ(ctx).Retry(stream, group, ids...)
-	if err != nil {
-		return Done{}, err
-	}
-	var others []string
-	for i, ok := range retried {
-		if !ok {
-			others = append(others, refs[i])
+		for i, ok := range retried {
+			if ok {
+				r.count++
+			} else {
+				r.others = append(r.others, added[i])
+			}
 		}
 	}
-	count := display.Count(len(refs)-len(others), "job", "jobs")
-	if others != nil {
-		return Done{}, fmt.Errorf("retried %s; neither parked nor retrying, or replaced by a later entry: %s; for dead jobs, use millrace dlq redrive", count, strings.Join(others, ", "))
+	for _, name := range waiting {
+		switch released, err := a.XQ(ctx).RunBlocked(stream, name, jobs[name]); {
+		case err != nil:
+			return Done{}, fmt.Errorf("stopped after retrying %s: %w", display.Count(r.count, "job", "jobs"), err)
+		case released:
+			r.count++
+			r.forced = append(r.forced, name)
+		default:
+			r.unblocked = append(r.unblocked, name)
+		}
 	}
-	return done(len(refs), "Retried %s.", count), nil
+	return r.result()
+}
+
+// retries is the outcome of RetryJobs.
+type retries struct {
+	count     int
+	forced    []string // blocked jobs that run anyway; count includes them
+	unblocked []string // jobs that wait for others, and are not blocked
+	others    []string
+}
+
+func (r retries) result() (Done, error) {
+	parts := []string{display.Count(r.count, "job", "jobs")}
+	if r.forced != nil {
+		runs := display.Plural(len(r.forced), " runs without its", " run without their")
+		parts = append(parts, strings.Join(r.forced, ", ")+runs+" failed or unfinished dependencies")
+	}
+	if r.unblocked != nil {
+		parts = append(parts, "not blocked, and still waiting for dependencies: "+strings.Join(r.unblocked, ", "))
+	}
+	if r.others != nil {
+		parts = append(parts, "neither parked nor retrying, or replaced by a later entry: "+strings.Join(r.others, ", "),
+			"for dead jobs, use millrace dlq redrive")
+	}
+	if r.unblocked != nil || r.others != nil {
+		return Done{}, errors.New("retried " + strings.Join(parts, "; "))
+	}
+	return done(r.count, "Retried %s.", strings.Join(parts, "; ")), nil
 }
 
 // RetryAllJobs retries the jobs that are parked, retrying or returned now and pass a filter, oldest first.

@@ -32,7 +32,8 @@ type FoundJob struct {
 	Fields json.RawMessage `json:"fields"`
 }
 
-// FoundJobs lists entries, then dead letters, then schedules, each with the oldest first.
+// FoundJobs lists entries, then dead letters, then schedules, each with the oldest first, and then
+// the jobs that wait for others.
 type FoundJobs struct {
 	Jobs      []FoundJob `json:"jobs"`
 	Truncated bool       `json:"truncated"`
@@ -45,7 +46,7 @@ func (l FoundJobs) String() string {
 	t := newTable("JOB", "ADDED OR DUE", "STATE", "ATTEMPTS", "FIELDS", "ERROR")
 	for _, j := range l.Jobs {
 		id, _ := streams.ParseID([]byte(j.ID), 0)
-		at := formatTime(cmp.Or(int64(id.Ms), j.DueMs))
+		at := j.timeCell(cmp.Or(int64(id.Ms), j.DueMs))
 		t.add(cmp.Or(j.ID, j.Name.String()), at, j.State, formatOptional(j.Attempts), shortFields(j.Fields), shortError(j.Error))
 	}
 	return t.String() + more(l.Truncated)
@@ -69,7 +70,7 @@ func (a *Admin) FindJobs(ctx context.Context, s JobSearch) (FoundJobs, error) {
 	}
 	s.Group = probe.Group
 	f := jobFinder{a, s, FoundJobs{Jobs: []FoundJob{}}, map[string]int{}}
-	for _, search := range []func(context.Context) error{f.searchEntries, f.searchDeadLetters, f.searchSchedules} {
+	for _, search := range []func(context.Context) error{f.searchEntries, f.searchDeadLetters, f.searchSchedules, f.searchWaiting} {
 		if err := search(ctx); err != nil {
 			return FoundJobs{}, err
 		}
@@ -162,4 +163,21 @@ func (f *jobFinder) searchSchedules(ctx context.Context) error {
 		}
 		return !f.found.Truncated && due <= f.To.Ms
 	})
+}
+
+// searchWaiting finds the jobs that wait for others. They have no time yet, so an upper bound excludes them.
+func (f *jobFinder) searchWaiting(ctx context.Context) error {
+	if f.found.Truncated || f.To != streams.MaxID {
+		return nil
+	}
+	err := f.XQ(ctx).EachWaiting(xq.Queue{Stream: f.Stream, Group: f.Group}, f.Filter, func(j xq.FullJob) bool {
+		if f.admit() {
+			f.found.Jobs = append(f.found.Jobs, FoundJob{jobOf(f.Group, j.Job), display.Text(j.Name), jsonbytes.AppendFields(nil, j.Fields)})
+		}
+		return !f.found.Truncated
+	})
+	if errcode.Is(err, errcode.NoPerm) { // the rest of the search does not need XQ.JOBS
+		return nil
+	}
+	return err
 }

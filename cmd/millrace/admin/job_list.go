@@ -97,7 +97,7 @@ func (l JobList) formatJobs() string {
 		if j.Progress != nil {
 			progress = shortCell(*j.Progress)
 		}
-		t.add(cmp.Or(j.ID, j.Name.String()), shortCell(j.Type), shortCell(j.Data), formatTime(cmp.Or(j.FinishedMs, j.DueMs)), formatOptional(j.Attempts), j.Consumer.String(), progress, shortError(j.Error))
+		t.add(cmp.Or(j.ID, j.Name.String()), shortCell(j.Type), shortCell(j.Data), j.timeCell(cmp.Or(j.FinishedMs, j.DueMs)), formatOptional(j.Attempts), j.Consumer.String(), progress, shortError(j.Error))
 	}
 	return t.String() + more(l.Truncated)
 }

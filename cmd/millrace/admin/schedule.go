@@ -27,13 +27,21 @@ type Scheduled struct {
 type Schedule struct {
 	Scheduled []Scheduled `json:"scheduled"`
 	Truncated bool        `json:"truncated"`
+
+	omitsWaiting bool // the stream's count also includes jobs that wait for others
 }
+
+const waitingHint = "Jobs that wait for other jobs are not listed here. millrace job list shows them in the state scheduled.\n"
 
 const dueLayout = time.DateTime + " MST"
 
 func (l Schedule) String() string {
+	hint := ""
+	if l.omitsWaiting {
+		hint = waitingHint
+	}
 	if len(l.Scheduled) == 0 {
-		return "No scheduled entries.\n"
+		return "No scheduled entries.\n" + hint
 	}
 	t := newTable("NAME", "DUE", "EVERY", "FIELDS")
 	for _, s := range l.Scheduled {
@@ -45,13 +53,17 @@ func (l Schedule) String() string {
 		}
 		t.add(s.Name, time.UnixMilli(s.DueMs).Format(dueLayout), every, shortFields(s.Fields))
 	}
-	return t.String() + more(l.Truncated)
+	return t.String() + more(l.Truncated) + hint
 }
 
 // ListScheduled lists the entries that are due first.
 func (a *Admin) ListScheduled(ctx context.Context, stream string, limit int) (Schedule, error) {
 	rows, err := a.XQ(ctx).Scheduled(stream, "-", "", limit+1)
-	l := Schedule{make([]Scheduled, min(len(rows), limit)), len(rows) > limit}
+	l := Schedule{Scheduled: make([]Scheduled, min(len(rows), limit)), Truncated: len(rows) > limit}
+	if err == nil && !l.Truncated {
+		info, _ := a.XQ(ctx).Info(stream) // the list works without the hint
+		l.omitsWaiting = info.Scheduled > int64(len(rows))
+	}
 	for i, s := range rows[:len(l.Scheduled)] {
 		fields := scheduledFields(s)
 		l.Scheduled[i] = Scheduled{
@@ -165,5 +177,5 @@ func (a *Admin) CancelScheduled(ctx context.Context, stream, name string) (Done,
 	if err == nil && n == 0 {
 		err = fmt.Errorf("%q is not scheduled in stream %q; it may have been added already", name, stream)
 	}
-	return done(n, "Canceled %q.", name), err
+	return done(n, "Canceled %q. %s", name, dependentsNote), err
 }

@@ -2,6 +2,7 @@ package overview
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -115,9 +116,9 @@ var checks = []check{
 		return when(w.Parked > 0, "has "+display.Count(w.Parked, "parked job", "parked jobs"),
 			"They failed permanently. Retry or cancel them in the console or with millrace job, or set DEADLETTER to move them to a dead-letter queue.")
 	})},
-	{"jobs-blocked", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+	{JobsBlocked, warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.Blocked > 0, "has "+display.Count(w.Blocked, "job that is", "jobs that are")+" blocked by a failed dependency",
-			"List them with millrace job list --state scheduled. Retry or redrive the dependency, or retry the blocked job to run it anyway, or cancel it.")
+			"List them in the console, or with "+scheduledJobsCommand(w)+". Retry or redrive the dependency, or retry a blocked job by its name to run it anyway, or cancel it.")
 	})},
 	{"retention-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs",
@@ -186,6 +187,23 @@ func when(condition bool, says, more string) Finding {
 		return Finding{}
 	}
 	return Finding{Says: says, More: more}
+}
+
+// scheduledJobsCommand returns the command that lists a group's scheduled jobs. The command line uses only database 0.
+func scheduledJobsCommand(w *stats.GroupWarning) string {
+	if w.Database != 0 {
+		return "XQ.JOBS"
+	}
+	return "millrace job list " + shellWord(w.Stream) + " scheduled --group " + shellWord(w.Group)
+}
+
+// shellWord quotes a name, unless a shell would leave it unchanged.
+func shellWord(name display.Text) string {
+	word := name.String()
+	if word != "" && strings.Trim(strings.ToLower(word), "abcdefghijklmnopqrstuvwxyz0123456789_-.:/") == "" {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // eachNode checks each node. A node that is down, or runs an older version, has zero values.

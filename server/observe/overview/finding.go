@@ -37,6 +37,7 @@ const (
 	CrossSlot   Kind = "cross-slot"
 	Importing   Kind = "moving"
 	DeadLetters Kind = "dead-letters"
+	JobsBlocked Kind = "jobs-blocked"
 )
 
 func (r *Report) add(i Finding) {

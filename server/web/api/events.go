@@ -76,7 +76,10 @@ func (e *events) SendMsg(response any) error {
 // appendJob appends the state of a job. It has no event ID, since a reconnect begins with the current state.
 func appendJob(b []byte, job *millracev1.Job) []byte {
 	b = appendEvent(b, "", job)
-	if (xqreply.Job{State: job.State}).Ongoing() {
+	switch {
+	case job.GetBlocked():
+		return appendEnd(b, xqreply.JobBlocked)
+	case xqreply.Job{State: job.State}.Ongoing():
 		return b
 	}
 	return appendEnd(b, job.State)

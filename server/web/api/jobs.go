@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
@@ -39,6 +40,19 @@ func (j *jobs) GetByName(ctx context.Context, r *millracev1.NamedJobRequest) (*m
 func (j *jobs) Cancel(ctx context.Context, r *millracev1.CancelJobRequest) (*millracev1.CancelJobResponse, error) {
 	cancelled, err := j.xq(ctx).CancelJob(r.Stream, r.Id)
 	return &millracev1.CancelJobResponse{Cancelled: cancelled}, err
+}
+
+func (j *jobs) Retry(ctx context.Context, r *millracev1.RetryJobRequest) (*millracev1.RetryJobResponse, error) {
+	job, err := j.xq(ctx).FindJob(r.Stream, r.Group, r.Id)
+	if err != nil {
+		return nil, err
+	}
+	if job.ID == "" {
+		released, err := j.xq(ctx).RunBlocked(r.Stream, r.Id, job)
+		return &millracev1.RetryJobResponse{Retried: released, WithoutDependencies: released}, err
+	}
+	retried, err := j.xq(ctx).Retry(r.Stream, r.Group, job.ID)
+	return &millracev1.RetryJobResponse{Retried: slices.Contains(retried, true)}, err
 }
 
 func (j *jobs) List(ctx context.Context, r *millracev1.ListJobsRequest) (*millracev1.ListJobsResponse, error) {
@@ -75,6 +89,7 @@ func (j *jobs) Count(ctx context.Context, r *millracev1.CountJobsRequest) (*mill
 func visibleJob(ctx context.Context, job xqreply.Job) *millracev1.Job {
 	m := &millracev1.Job{Id: unlessZero(job.ID), State: job.State, Progress: optionalBytes(job.Progress), Result: optionalBytes(job.Result)}
 	m.ResultDropped = unlessZero(job.ResultDropped)
+	m.Blocked = unlessZero(job.Blocked())
 	if grantOf(ctx) != nil {
 		return m
 	}
@@ -86,6 +101,21 @@ func visibleJob(ctx context.Context, job xqreply.Job) *millracev1.Job {
 	m.Error = optionalBytes(unlessZero(job.Error))
 	m.DeadId = unlessZero(job.DeadID)
 	m.RedrivenAs = unlessZero(job.RedrivenAs)
+	m.Waits = waitsOf(job.Waits)
+	return m
+}
+
+func waitsOf(w *xqreply.Waits) *millracev1.JobWaits {
+	if w == nil {
+		return nil
+	}
+	m := &millracev1.JobWaits{Group: textOf(w.Group), Always: w.Always, Remaining: w.Remaining, Fields: fieldsOf(redisconn.Args(w.Fields))}
+	if w.BlockedBy != nil {
+		m.BlockedBy = new(textOf(*w.BlockedBy))
+	}
+	for _, d := range w.FailedFirst() {
+		m.After = append(m.After, &millracev1.JobDependency{Name: textOf(d.Name), State: d.State})
+	}
 	return m
 }
 

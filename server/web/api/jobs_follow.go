@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"google.golang.org/grpc"
@@ -19,8 +20,10 @@ const (
 	// maxJobWatches limits the dedicated connections of Jobs.Follow, which count toward maxclients.
 	// Anyone may hold a token, and one gRPC connection carries up to maxStreams calls.
 	maxJobWatches = 256
-	// jobPollEvery is how often a call without such a connection, or for a scheduled job, reads its job.
+	// jobPollEvery is how often a call without such a connection, or whose job cannot block, reads its job.
 	jobPollEvery = time.Second
+	// pausePerDependency limits the messages about a job with many dependencies, because each lists them all.
+	pausePerDependency = 100 * time.Microsecond
 )
 
 func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServer[millracev1.Job]) error {
@@ -44,7 +47,10 @@ func (j *jobs) Follow(r *millracev1.JobRequest, stream grpc.ServerStreamingServe
 			}
 			sent = visible
 		}
-		if !job.CanBlock() || !watch.await(ctx, job.Revision) {
+		if job.Waits != nil {
+			syncx.Sleep(ctx, time.Duration(len(job.Waits.After))*pausePerDependency)
+		}
+		if !job.CanBlock() || !watch.await(ctx, job) {
 			syncx.Sleep(ctx, jobPollEvery)
 		}
 		if ctx.Err() != nil {
@@ -72,17 +78,28 @@ type jobWatch struct {
 	api  *API
 	job  *millracev1.JobRequest
 	conn *redisconn.Conn // unless nil, it has an element in API.jobWatches
+
+	pollsName bool // the node cannot block while the job is scheduled
 }
 
 // await blocks until the job may have another revision. It returns false if it cannot wait.
-func (w *jobWatch) await(ctx context.Context, revision string) bool {
+func (w *jobWatch) await(ctx context.Context, job xqreply.Job) bool {
+	scheduled := job.State == xqreply.JobScheduled
+	if scheduled && w.pollsName {
+		return false
+	}
 	if w.conn == nil && !w.connect(ctx) {
 		return false
 	}
 	conn := w.conn
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // interrupts the command
-	_, err := xq.On(ctx, conn).AwaitJob(w.job.Stream, w.job.Group, w.job.Id, revision, maxWait)
+	await := xq.On(ctx, conn).AwaitJob
+	if scheduled {
+		await = xq.On(ctx, conn).AwaitNamedJob
+	}
+	_, err := await(w.job.Stream, w.job.Group, w.job.Id, job.Revision, maxWait)
 	if err != nil {
+		w.pollsName = errors.Is(err, xq.ErrMustPoll)
 		w.close()
 	}
 	return err == nil

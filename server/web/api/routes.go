@@ -52,6 +52,7 @@ var Routes = []Route{
 	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}", "Jobs", "Get", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/jobs/{id}/follow", "Jobs", "Follow", ""},
 	{"GET /v1/streams/{stream}/groups/{group}/named-jobs/{name}", "Jobs", "GetByName", ""},
+	{"POST /v1/streams/{stream}/groups/{group}/jobs/{id}/retry", "Jobs", "Retry", "*"},
 	{"POST /v1/streams/{stream}/jobs/{id}/cancel", "Jobs", "Cancel", "*"},
 
 	{"POST /v1/channels/{channel}/messages", "Messages", "Publish", "*"},

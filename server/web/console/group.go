@@ -65,6 +65,9 @@ func loadGroup(r *request) (string, any, error) {
 			return "", nil, err
 		}
 	}
+	if page.Jobs != nil && page.Jobs.HasScheduled {
+		page.warnOfBlockedJobs(r)
+	}
 	page.ListsPending = page.Jobs == nil || slices.ContainsFunc([]string{"pending", "of", "by", "after"}, q.Has)
 	if page.ListsPending {
 		if err := page.listPending(r, q.Get("after")); err != nil {

@@ -39,6 +39,7 @@ const (
 	groupUnread
 	groupPaused
 	groupRedelivers
+	groupBlocked // only the group's own page knows it
 	groupParked
 	groupLags
 )
@@ -60,12 +61,12 @@ func statusOf(g *overview.Group) groupStatus {
 }
 
 func (s groupStatus) String() string {
-	return [...]string{"OK", "No consumers", "Paused", "Redelivering", "Parked jobs", "Lagging"}[s]
+	return [...]string{"OK", "No consumers", "Paused", "Redelivering", "Blocked jobs", "Parked jobs", "Lagging"}[s]
 }
 
 // Class returns the CSS class that colors the status.
 func (s groupStatus) Class() string {
-	return [...]string{"", "soft", "wait", "wait", "harm", "harm"}[s]
+	return [...]string{"", "soft", "wait", "wait", "harm", "harm", "harm"}[s]
 }
 
 // groupOrders holds the sort order of each column. streams is the order of MILLRACE STREAMS that returns the streams of the top

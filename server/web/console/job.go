@@ -25,17 +25,29 @@ var jobStatuses = map[string]jobStatus{
 	xqreply.JobDone:      {"Done", "", "acknowledged"},
 	xqreply.JobDead:      {"Dead-lettered", "harm", "moved to the dead-letter queue"},
 	xqreply.JobCancelled: {"Cancelled", "", "it will not be delivered, but may have run"},
+	xqreply.JobBlocked:   {"Blocked", "harm", "a job that it waits for has failed"},
 	xqreply.JobUnknown:   {"Unknown", "soft", "no record: it may have been acknowledged or skipped, dead-lettered, cancelled or deleted"},
 }
 
 type jobStatus struct{ Label, Class, Meaning string }
 
 // Status describes the state.
-func (j job) Status() jobStatus { return jobStatuses[j.State] }
+func (j job) Status() jobStatus {
+	status := jobStatuses[j.State]
+	switch {
+	case j.Blocked():
+		return jobStatuses[xqreply.JobBlocked]
+	case j.Waits != nil:
+		status.Meaning = "it is added to the stream after its dependencies"
+	case j.State == xqreply.JobCancelled && j.ID == "":
+		status.Meaning = "it was never added to the stream, and has not run"
+	}
+	return status
+}
 
 // Unfinished reports whether the job can be cancelled.
 func (j job) Unfinished() bool {
-	return j.Ongoing() || j.State == xqreply.JobParked
+	return j.Ongoing() || j.Blocked() || j.State == xqreply.JobParked
 }
 
 // Ref returns the ID of the job, or the name of its schedule until it has one.

@@ -66,7 +66,8 @@ func describeJobs(refs []string) string {
 	return display.Count(len(refs), "job", "jobs")
 }
 
-const cancelNote = "This deletes the entry or schedule for all consumer groups, and cannot be undone. A worker that has a job is notified at its next heartbeat."
+const cancelNote = "This deletes the entry or schedule for all consumer groups, and cannot be undone. A worker that has a job is notified at its next heartbeat. " +
+	dependentsNote
 
 // cancelMatches cancels the jobs in a state that pass a filter. The question carries its count and
 // highest ID, so that later jobs stay, and so that it is repeated if more jobs have entered the state.
@@ -116,17 +117,21 @@ func cancelJobs(r *request, p subject) (string, error) {
 	cancelled := slices.DeleteFunc(refs, func(ref string) bool { return slices.Contains(others, ref) })
 	if err == nil && len(others) == 1 {
 		err = errors.New(describeJobs(others) + " has already finished, or does not exist")
-	} else if err == nil && others != nil {
+	} else if err == nil && len(others) > 0 {
 		err = errors.New(describeJobs(others) + " have already finished, or do not exist")
 	}
 	return partly(len(cancelled), "Cancelled "+describeJobs(cancelled)+".", err)
 }
 
 // retryJobs retries the selected jobs, or all that are in a state now, oldest first.
+// Only the button on a blocked job's page runs that job.
 func retryJobs(r *request, p subject) (string, error) {
 	g, err := r.group(p)
 	if err != nil {
 		return "", err
+	}
+	if r.PostFormValue("anyway") != "" {
+		return runBlocked(r, p, g)
 	}
 	jobs, err := r.jobsToRetry(p, g)
 	if err != nil {

@@ -27,6 +27,7 @@ type jobList struct {
 	HasHistory  bool
 	DeadLetters display.Text // the queue's dead-letter stream, if it has one
 
+	HasScheduled        bool
 	MayRetry, MayCancel bool
 }
 
@@ -42,7 +43,7 @@ type jobRow struct {
 	job
 	Entry entry
 	Age   string
-	When  string // it is due, or has finished
+	When  string // it is due, or has finished; or what it waits for
 }
 
 const (
@@ -69,7 +70,7 @@ func (r *request) jobList(p subject, g *overview.Group) (*jobList, error) {
 		return nil, err
 	}
 	settings := policyOf(g.Settings)
-	l := &jobList{HasHistory: settings.has("HISTORY"), DeadLetters: settings.DeadLetters()}
+	l := &jobList{HasHistory: settings.has("HISTORY"), DeadLetters: settings.DeadLetters(), HasScheduled: counts[xqreply.JobScheduled] > 0}
 	for _, state := range xqreply.ListedStates() {
 		tab := jobTab{
 			State: state, Label: strings.ToUpper(state[:1]) + state[1:], Count: counts[state],
@@ -125,6 +126,9 @@ func (l *jobList) load(r *request, p subject) error {
 		}
 		for _, j := range jobs {
 			when := timeOf(strconv.FormatInt(cmp.Or(j.Finished, j.Due), 10), r.now())
+			if j.Waits != nil {
+				when = xq.DescribeWaits(j.Waits)
+			}
 			l.Rows = append(l.Rows, jobRow{job{j.Job}, entryWith(j.Fields), ageOf(j.ID, r.now()), when})
 		}
 		l.Next = next
@@ -150,7 +154,8 @@ func (r *request) withFields(p subject, deadLetters display.Text, jobs []xqreply
 	if len(jobs) > 0 && jobs[0].ID == "" {
 		read[0] = "XQ.SCHEDULED"
 	}
-	if only != nil || r.may(read...) {
+	haveFields := len(jobs) > 0 && jobs[0].Waits != nil
+	if only != nil || haveFields || r.may(read...) {
 		return r.xq().Matching(r.queueOf(p, deadLetters), jobs, only)
 	}
 	for _, j := range jobs {

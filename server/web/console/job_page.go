@@ -14,14 +14,16 @@ import (
 type jobPage struct {
 	subject
 	job
-	Facts      []stat
-	Failures   []failure
-	Reports    []field // the consumer, the progress and the result
-	Fields     []field // empty if the job has no entry, dead letter or schedule
-	DeadLetter string  // the URL of the dead letter, if known
+	Facts        []stat
+	Failures     []failure
+	Reports      []field       // the consumer, the progress and the result
+	Fields       []field       // empty if the job has no entry, dead letter or schedule
+	DeadLetter   string        // the URL of the dead letter, if known
+	Dependencies *dependencies // nil unless the job waits for others
 
 	HasEntry, HasHistory bool
 	MayRetry, MayCancel  bool
+	MayRunAnyway         bool
 }
 
 func loadJob(r *request) (string, any, error) {
@@ -44,6 +46,8 @@ func loadJob(r *request) (string, any, error) {
 	settings := policyOf(g.Settings)
 	page := &jobPage{subject: p, job: j, Facts: j.facts(r.now()), Reports: j.reports(), HasHistory: settings.has("HISTORY")}
 	page.MayRetry, page.MayCancel = r.mayRetry(p, j, settings.DeadLetters()), r.mayCancel(p, j)
+	page.Dependencies = dependenciesOf(p, j.Waits)
+	page.MayRunAnyway = j.Blocked() && r.may("XQ.RETRY", p.Stream, j.Waits.Group, "NAME", ref)
 	if j.DeadID != "" && settings.DeadLetters() != "" {
 		page.DeadLetter = subjectOf(p.Database, settings.DeadLetters(), "").Entry(j.DeadID)
 	}

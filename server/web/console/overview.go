@@ -138,6 +138,8 @@ func (f finding) Page() string {
 		return "/clients"
 	case f.Kind == overview.Importing:
 		return "/moving"
+	case f.Kind == overview.JobsBlocked:
+		return f.Subject.Link("/group") + "&state=scheduled"
 	case f.Group != "":
 		return f.Subject.Link("/group")
 	case f.Stream != "":

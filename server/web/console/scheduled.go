@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -23,6 +24,10 @@ type schedule struct {
 	Shown     []scheduled
 	Last      *scheduled // where the next page starts; nil if there are no more entries
 	MayCancel bool
+	// Unlisted is set unless the page is known to show all that the stream counts as scheduled. Jobs
+	// that wait for others count too, and only the page of a work queue lists them.
+	Unlisted bool
+	Queue    *subject // a work queue; nil if there is none
 }
 
 // maxScheduled is the maximum number of scheduled entries on the page.
@@ -51,6 +56,10 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 		}
 		page.Shown = append(page.Shown, e)
 	}
+	page.Unlisted = len(page.Shown) < s.Scheduled
+	if i := slices.IndexFunc(s.Groups, func(g overview.Group) bool { return g.IsQueue() }); i >= 0 {
+		page.Queue = new(p.To(s.Groups[i].Name))
+	}
 	if n := len(page.Shown); n == maxScheduled {
 		page.Last = &page.Shown[n-1]
 	}
@@ -64,7 +73,8 @@ func cancel(r *request, p subject) (string, error) {
 		return "", err
 	}
 	shown := display.Text(name).String()
-	if err := r.confirm("Cancel scheduled entry "+shown+"? It will not be added to "+p.Stream.String()+".", "Cancel scheduled entry"); err != nil {
+	q := &question{"Cancel scheduled entry " + shown + "? It will not be added to " + p.Stream.String() + ".", "Cancel scheduled entry", "This cannot be undone. " + dependentsNote}
+	if err := q.ask(r); err != nil {
 		return "", err
 	}
 	switch n, err := r.xq().Cancel(string(p.Stream), name); {
