@@ -23,6 +23,7 @@ const belowFloor = "it appeared only at a feature level at which no node serves 
 
 // corrected lists the promised lines that were wrong, with the reason for the change.
 var corrected = map[string]string{
+	"command xq.retry argument id: string, multiple": "it is now one of two alternatives; every call that worked still does",
 	`setting stream-idmp-maxsize: flag --stream-idmp-maxsize, variable MILLRACE_STREAM_IDMP_MAXSIZE, key stream-idmp-maxsize, default "100"`: "a repeated XADD added an entry again long before stream-idmp-duration was over",
 	`setting redirect-scan: flag --redirect-scan, variable MILLRACE_REDIRECT_SCAN, key redirect-scan, default "cluster"`:                     "cluster clients counted and scanned each key once for each master",
 	"command millrace|nodes: arity 2, admin, noscript":                                                                                       "a node that waits for a majority refused it, with flags that say so",
