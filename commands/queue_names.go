@@ -35,8 +35,9 @@ func forgetName(s *keyspace.StreamValue, name string) {
 	if s.Workflows() != nil {
 		s.WorkflowsForWrite().Forget(name)
 	}
-	if _, ok := s.Names().Get(name); ok {
+	if id, ok := s.Names().Get(name); ok {
 		s.NamesForWrite().Forget(name)
+		s.JobsChanged(id, id) // for those who wait for it by name
 	}
 	s.EachGroup(func(group string, g *groups.Group) bool {
 		if _, ok := g.NamedJob(name); ok {

@@ -108,10 +108,28 @@ func awaitsFirstWorker(s *keyspace.StreamValue, id streams.ID) bool {
 	})
 }
 
-// cancelScheduled cancels a job that has no entry yet, and reports whether there was one.
-func cancelScheduled(c *Call, s *keyspace.StreamValue, name string) bool {
+// hasEnded reports whether a dependency has failed, and XQ.ABORT would find no job to cancel.
+func hasEnded(d workflow.Dependency) bool {
+	return d.State == workflow.Dead || d.State == workflow.Missing
+}
+
+// giveUp cancels the dependents of those dependencies that have ended, and reports whether there was one.
+func giveUp(c *Call, s *keyspace.StreamValue, all []workflow.Dependency) (found bool) {
+	for _, d := range all {
+		if hasEnded(d) {
+			found, d.State = true, workflow.Cancelled
+			s.WorkflowsForWrite().Update(d)
+			s.WorkflowsForWrite().Record(d.Name, d.Group, hostOf(c, s))
+		}
+	}
+	return found
+}
+
+// cancelByName cancels a job that has no entry yet, or the dependents of one that has ended. It reports
+// whether there was either.
+func cancelByName(c *Call, s *keyspace.StreamValue, name string) bool {
 	if !isScheduled(s, name) {
-		return false
+		return giveUp(c, s, s.Workflows().Named(name))
 	}
 	s.Cancel(name)
 	if s.Workflows() != nil {
@@ -150,16 +168,16 @@ func maintainWorkflows(c *Call, key []byte, k *keyspace.Key, s *keyspace.StreamV
 
 // releasedFields returns the fields of a job, followed by the outcomes of its dependencies.
 func releasedFields(c *Call, s *keyspace.StreamValue, j *workflow.Job, after []*workflow.Dependency) [][]byte {
-	fields, room := slices.Grow(slices.Clip(j.Fields), 2*len(after)), maxCarriedResults
+	fields, remaining := slices.Grow(slices.Clip(j.Fields), 2*len(after)), maxCarriedResults
 	for _, d := range after {
 		prefix, value := resultPrefix, d.Result
 		switch {
 		case d.State != workflow.Done:
 			prefix, value = failedPrefix, dependencyState(c, s, d, c.LeaderSince)
-		case d.Dropped || len(d.Result) > room:
+		case d.Dropped || len(d.Result) > remaining:
 			prefix, value = droppedPrefix, ""
 		default:
-			room -= len(value)
+			remaining -= len(value)
 		}
 		fields = append(fields, []byte(prefix+d.Name), []byte(value))
 	}

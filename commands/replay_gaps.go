@@ -16,7 +16,7 @@ import (
 // therefore stops a group at its first read that may depend on a gap: the group delivers nothing
 // more, and receives those entries again after the recovery.
 //
-// Dead letters, and what a script writes, may depend on a gap too. Such a key is derived, which
+// Dead letters, the jobs of workflows, and what a script writes, may depend on a gap too. Such a key is derived, which
 // counts as a gap over all IDs.
 
 // gaps tracks the keys whose replay is inexact. It is nil in an exact replay, and on a running node.
@@ -64,6 +64,9 @@ func (m *Machine) ReplayWithout(of keyspace.StreamName, s *keyspace.StreamValue,
 	})
 	if x := s.Index(); x != nil && x.Unique && x.Stats(s.Stream).Keys > 0 {
 		d.derived = true // a missing job may have absorbed later entries
+	}
+	if s.Workflows().Len() > 0 {
+		d.derived = true // the outcome of a missing job may have released others
 	}
 	s.DropPack(h.First)
 }

@@ -73,6 +73,7 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 			deleted = !s.Lost(id, streams.PackIDs) && deleteFromStream(c, s, id) || deleted
 			c.SignalKey(k, c.Args[1]) // the job may have held back others
 		}
+		aborts = aborts || s != nil && giveUp(c, s, s.Workflows().Of(id))
 		c.Out = wire.AppendInt(c.Out, int64(Yes(aborts)))
 	}
 	if deleted {
@@ -102,7 +103,9 @@ func unfinishedIn(c *Call, s *keyspace.StreamValue, id streams.ID) (names []stri
 
 func quietXQAbort(c *Call, ids []streams.ID) bool {
 	s, known := c.quietStream(c.Args[1])
-	return known && !slices.ContainsFunc(ids, func(id streams.ID) bool { return unfinishedIn(c, s, id) != nil || awaitsFirstWorker(s, id) })
+	return known && !slices.ContainsFunc(ids, func(id streams.ID) bool {
+		return unfinishedIn(c, s, id) != nil || s != nil && s.Workflows().Of(id) != nil
+	})
 }
 
 // wasCancelled reports whether any group knows that a job was canceled.

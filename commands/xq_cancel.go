@@ -12,7 +12,7 @@ var xqCancel = Command{
 	Name: "xq.cancel", Syntax: "XQ.CANCEL key name [name ...]",
 	Summary:     "Cancels scheduled entries and returns the number cancelled. Entries already added to the stream are not counted.",
 	Differences: "Jobs that [wait for a cancelled one](jobs.md#dependencies) are cancelled too, and are not counted.",
-	Since:       "0.2.0", Group: "queue", Complexity: "O(log N) for each name, with N the number of the stream's scheduled entries.",
+	Since:       "0.2.0", Group: "queue", Complexity: "O(log N) for each name and each of its dependencies, with N the number of the stream's scheduled entries.",
 	Level:     2,
 	Arguments: []Argument{KeyArgument, {Name: "name", Type: "string", Multiple: true}},
 	Arity:     -3, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
@@ -29,7 +29,7 @@ func quietXQCancel(c *Call) bool {
 		if forgets {
 			return knowsName(s, string(name))
 		}
-		return isScheduled(s, string(name))
+		return isScheduled(s, string(name)) || slices.ContainsFunc(s.Workflows().Named(string(name)), hasEnded)
 	}))
 }
 
@@ -48,7 +48,7 @@ func runXQCancel(c *Call) error {
 		case s == nil || !c.Applying:
 		case step == topic.ForgetNames:
 			forgetName(s, string(name))
-		case cancelScheduled(c, s, string(name)):
+		case cancelByName(c, s, string(name)):
 			n++
 		}
 		if step == topic.ItemizeCancel {

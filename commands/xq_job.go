@@ -26,7 +26,7 @@ var xqJob = Parsed(Command{
 		"A job that waits for others has [further fields](jobs.md#dependencies). " +
 		"`BLOCK` waits while the job is waiting, running or retrying, with `NAME` also while it is scheduled and not blocked, and with `SINCE` only while it has that revision. At the timeout " +
 		"(0 for none), and in MULTI and scripts, it returns the current state. See the [job status reference](jobs.md).",
-	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records.",
+	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records; for a job that waits for others, for each dependency.",
 	Level:       feature.JobRecords,
 	History:     [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}, {"0.9.0", "Added `BLOCK` with `NAME`, and the fields for attempts and dependencies."}},
 	Forms:       []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew}},

@@ -15,7 +15,7 @@ var xqRetry = Parsed(Command{
 		"its first attempt, and a retrying one keeps its attempts. The group's order and limits still apply. With `COMPACTBY`, a parked job " +
 		"that a later entry has replaced returns 0. For dead jobs, use XQ.REDRIVE. " +
 		"`NAME` returns 1 for a job that is [blocked by a failed dependency](jobs.md#failed-dependencies) in this group, and adds it without waiting for any other.",
-	Since: "0.7.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of pending entries.",
+	Since: "0.7.0", Group: "queue", Complexity: "O(log N) for each ID, or each dependency of a name, with N being the number of pending entries.",
 	Level:       feature.Retry,
 	History:     [][2]string{{"0.9.0", "Added the `NAME` option."}},
 	Forms:       []Form{{Name: "XQ.RETRY with NAME", Level: feature.Workflows, Is: retriesByName}},

@@ -26,7 +26,7 @@ var xqSchedule = ParsedAt(Command{
 		"`DEDUP` is like `NX`, but also returns 0 [within the deduplication window](jobs.md#repeated-schedules) after the job was added. Both exclude `CRON` and `EVERY`. " +
 		"`AFTER` implies `ONCE`, and adds the job when the group has acknowledged the named ones; see [dependencies](jobs.md#dependencies). " +
 		"See [cron schedules](queues.md#cron-schedules).",
-	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries.",
+	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries; with AFTER, for each dependency.",
 	Level:   2,
 	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP`, `EXCEPT` and `AFTER` options."}},
 	Forms: []Form{

@@ -151,6 +151,7 @@ func prefetchAfter(t *Prefetcher, s *keyspace.StreamValue, a *afterOptions) {
 			id, _ = entryOfName(s, g, name)
 		}
 		if !id.IsZero() {
+			id, _ = followRedrives(g, id, 0) // at that time no record has expired
 			t.one(s, id, streams.PackIDs)
 		}
 	}
@@ -172,6 +173,9 @@ func scheduleAfter(c *Call, k *keyspace.Key, s *keyspace.StreamValue, o *schedul
 	if c.Applying {
 		if s == nil {
 			s = c.DB.PutStream(c.Args[1])
+		}
+		if c.gaps().find(c, c.Args[1]) != nil {
+			c.gaps().derive(c, c.Args[1])
 		}
 		forgetName(s, o.Name)
 		j := workflow.Job{Name: o.Name, Group: o.after.group, Always: o.after.always, Fields: cloneFields(o.Fields)}
@@ -224,6 +228,8 @@ func (a *afterOptions) dependency(c *Call, s *keyspace.StreamValue, g *groups.Gr
 	_, cancelled := w.CancelledAt(name, c.Now)
 	imported, isImported := a.imported[name]
 	switch e, j := s.Scheduled().Get(name), w.Job(name); {
+	case name == string(c.Args[2]): // an earlier job may have had the name
+		return d, fmt.Errorf("ERR the job '%s' cannot wait for itself", Quoted(c.Args[2]))
 	case w.Dependency(d.Key) != nil:
 		d = *w.Dependency(d.Key)
 	case e != nil && (e.Cron != nil || e.Every > 0):
@@ -233,11 +239,21 @@ func (a *afterOptions) dependency(c *Call, s *keyspace.StreamValue, g *groups.Gr
 		d.State = j.State()
 	case cancelled:
 		d.State = workflow.Cancelled
-	case isImported && name != string(c.Args[2]) && (imported.State.Final() || !s.LastID().Less(imported.ID)):
+	case isImported && (imported.State.Final() || imported.ID.IsZero()):
 		d = imported
-		judgeNew(s, &d)
-	case !findOutcome(c, s, g, &d):
-		return d, unknownDependency(name)
+	case isImported && !s.LastID().Less(imported.ID):
+		d = imported
+		readOutcome(c, s, g, &d) // a worker may have finished the job during the import
+	default:
+		var named bool
+		d.ID, named = entryOfName(s, g, name)
+		if named && readOutcome(c, s, g, &d) {
+			break
+		}
+		if c.gaps().find(c, c.Args[1]) == nil { // otherwise it may have been known originally
+			return d, unknownDependency(name)
+		}
+		d.State = workflow.Missing
 	}
 	return d, nil
 }
@@ -253,20 +269,22 @@ func entryOfName(s *keyspace.StreamValue, g *groups.Group, name string) (id stre
 	return id, ok
 }
 
-// findOutcome completes a dependency whose job has an entry. It returns false if the job is unknown. g may be nil.
-func findOutcome(c *Call, s *keyspace.StreamValue, g *groups.Group, d *workflow.Dependency) (known bool) {
-	d.ID, known = entryOfName(s, g, d.Name)
-	if !known {
-		return false
-	}
-	var record groups.Job
+// followRedrives returns the latest ID of a job, and its record if it has finished. g may be nil.
+func followRedrives(g *groups.Group, id streams.ID, now int64) (_ streams.ID, record groups.Job) {
 	for g != nil {
-		record = groups.Finished(g, d.ID, c.Now)
-		if !d.ID.Less(record.RedrivenAs) {
+		record = groups.Finished(g, id, now)
+		if !id.Less(record.RedrivenAs) {
 			break
 		}
-		d.ID = record.RedrivenAs
+		id = record.RedrivenAs
 	}
+	return id, record
+}
+
+// readOutcome completes a dependency that has an ID. It returns false if the job is unknown. g may be nil.
+func readOutcome(c *Call, s *keyspace.StreamValue, g *groups.Group, d *workflow.Dependency) (known bool) {
+	var record groups.Job
+	d.ID, record = followRedrives(g, d.ID, c.Now)
 	switch {
 	case record.Discarded:
 		d.State = workflow.Missing
@@ -280,16 +298,11 @@ func findOutcome(c *Call, s *keyspace.StreamValue, g *groups.Group, d *workflow.
 	case record.State == groups.JobDead:
 		d.State = workflow.Dead
 	}
-	judgeNew(s, d)
-	return d.State != workflow.Missing || record.Discarded || g == nil && !d.Deleted
-}
-
-// judgeNew derives the state of a dependency that the stream has not followed so far.
-func judgeNew(s *keyspace.StreamValue, d *workflow.Dependency) {
-	if !d.State.Final() && !d.ID.IsZero() {
+	if !d.State.Final() {
 		d.Deleted = !s.Lost(d.ID, streams.PackIDs) && !s.Has(d.ID)
 		s.Judge(d)
 	}
+	return d.State != workflow.Missing || record.Discarded || g == nil && !d.Deleted
 }
 
 // checkReplaceable returns an error if a schedule without AFTER would break a workflow. s may be nil.

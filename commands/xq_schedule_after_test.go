@@ -196,6 +196,29 @@ func TestWorkflowRules(t *testing.T) {
 			PASS 0
 			XLEN jobs => 2
 			XQ.SCHEDULE jobs c AFTER g 0 * k same => FULL`},
+		"a job cannot wait for an earlier one with its name": {`XGROUP CREATE jobs h 0
+			XQ.SCHEDULE jobs a IN 0 * k a
+			PASS 0
+			XREADGROUP GROUP h w STREAMS jobs >
+			XACK jobs h #a
+			XQ.SCHEDULE jobs a AFTER g 1 a * k a => cannot wait for itself`},
+		"an import uses a success that has overtaken it": {flowQueue, `XADD jobs #a k a
+			R w
+			XQ.ACK jobs g #a fine
+			XQ.SCHEDULE jobs b AFTER g 1 a IMPORTED 1 a #a open - * k b
+			PASS 0
+			XRANGE jobs #b + => "after:a", "fine"`},
+		"a dead dependency is cancelled by its name": {flowQueue, flowJobs, `XQ.ALTER jobs GROUP g DEADLETTER 1 {jobs}.dead
+			R w
+			XQ.NACK jobs g w FATAL IDS 1 #a
+			XQ.CANCEL jobs a a => 1
+			PASS 0
+			XQ.JOB jobs g NAME c => "cancelled"`},
+		"a skipped dependency is cancelled by its ID": {flowQueue, flowJobs, `XGROUP SETID jobs g $
+			XQ.ABORT jobs #a #a => [1, 0]
+			PASS 0
+			XLEN jobs => 1
+			XQ.JOB jobs g NAME c => "cancelled"`},
 		"an awaited ID is not reused": {flowJobs, "XTRIM jobs MAXLEN 0\nXSETID jobs 1-0 => other jobs wait"},
 		"a stream without IDs keeps its jobs": {`XADD jobs 18446744073709551615-18446744073709551615 f v
 			XQ.SCHEDULE jobs a AFTER g 0 * k a
@@ -209,7 +232,7 @@ func TestWorkflowRules(t *testing.T) {
 			XACK jobs g #a
 			PASS 0
 			R w => #b`},
-		"errors": {`XQ.SCHEDULE jobs a AFTER g 1 a * k a => unknown dependency 'a'
+		"errors": {`XQ.SCHEDULE jobs a AFTER g 1 b * k a => unknown dependency 'b'
 			XQ.SCHEDULE new a AFTER g 1 b * k a => unknown dependency 'b'
 			EXISTS new => 0
 			XQ.SCHEDULE jobs r IN 0 EVERY 1000 * k r
@@ -254,6 +277,18 @@ func TestResultsAreStoredOnceAndCarriedUpToALimit(t *testing.T) {
 	if m.jobs().Workflows() != nil {
 		t.Error("the stream still has a graph")
 	}
+}
+
+func TestCopiesOfAResultWaitForTheWorkersWhileMemoryIsScarce(t *testing.T) {
+	m := playFlow(t, flowQueue, "XQ.SCHEDULE jobs a AFTER g 0 * k a\nPASS 0\nR w")
+	for i := range 400 {
+		m.expect(t, fmt.Sprintf("XQ.SCHEDULE jobs b%d AFTER g 1 a * k b", i))
+	}
+	used := int64(99)
+	m.machine.WatchMemory(func() (int64, int64) { return used, 100 })
+	m.expect(t, flowIDs.Replace("XQ.ACK jobs g #a "+strings.Repeat("r", 64<<10)+"\n~\nXLEN jobs => 2\nR w\n~\nXLEN jobs => 3"))
+	used = 1
+	m.expect(t, "R w\n~\nXLEN jobs => 401")
 }
 
 func TestLargeWorkflowsChangeInSteps(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// The worker of docs/build/fan-out.md prints the total, although a part fails for good and the parent runs twice.
+// The worker of docs/build/fan-out.md prints the total, although a part fails permanently and the parent runs twice.
 func TestFanOutCompletesAfterARedrive(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "starts Python")
 	t.Parallel()

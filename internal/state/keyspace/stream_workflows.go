@@ -16,6 +16,9 @@ import (
 // reviewedAtOnce is how many dependencies of a range are judged with the command. Maintenance judges the others.
 const reviewedAtOnce = 64
 
+// maxScarceCopies is how many bytes of shared results are released regardless of memory.
+const maxScarceCopies = 16 << 20
+
 type idRange struct{ from, to streams.ID }
 
 // Workflows returns the jobs that wait for others, for reading. It is nil if the stream has none.
@@ -40,14 +43,14 @@ func (s *StreamValue) WorkflowsForWrite() *workflow.Graph {
 // NumScheduled returns the number of entries that will be added later: at a time, or after other jobs.
 func (s *StreamValue) NumScheduled() int { return s.scheduled.Len() + s.workflows.Len() }
 
-// ReviewDependencies has the dependencies in a range judged again at the end of the command.
+// ReviewDependencies schedules a review of the dependencies in a range for the end of the command.
 func (s *StreamValue) ReviewDependencies(from, to streams.ID) {
 	if n := len(s.unreviewed); s.workflows != nil && (n == 0 || s.unreviewed[n-1] != idRange{from, to}) {
 		s.unreviewed = append(s.unreviewed, idRange{from, to})
 	}
 }
 
-// noteDeleted tells the dependencies in a range that their entries have left the stream.
+// noteDeleted marks the dependencies in a range, whose entries have left the stream.
 func (s *StreamValue) noteDeleted(from, to streams.ID) {
 	if s.workflows != nil && s.workflows.SetDeleted(from, to, true) {
 		s.ReviewDependencies(from, to)
@@ -74,8 +77,21 @@ func (s *StreamValue) endWorkflows() {
 	s.scheduleMaintenance()
 }
 
-// CanRelease reports whether a waiting job is ready, and the stream has an ID for it.
-func (s *StreamValue) CanRelease() bool { return s.workflows.HasReady() && s.LastID() != streams.MaxID }
+// CanRelease reports whether a waiting job is ready, and the stream has an ID and the memory for it.
+func (s *StreamValue) CanRelease() bool {
+	return s.workflows.HasReady() && s.LastID() != streams.MaxID && !s.releaseAwaitsMemory()
+}
+
+// releaseAwaitsMemory keeps the copies of shared results, which no check of maxmemory has admitted, from
+// piling up. While memory is scarce, the next job waits until its group has received all entries.
+func (s *StreamValue) releaseAwaitsMemory() bool {
+	if s.db.state.MaxBacklog() == 0 || s.workflows.Copies() <= maxScarceCopies {
+		return false
+	}
+	g := s.Group([]byte(s.workflows.NextReady().Group))
+	last, _ := s.LastEntryID()
+	return g == nil || groups.WillExamine(g, last)
+}
 
 // nextForWorkflows returns when the workflows need maintenance, in Unix ms, or 0 for never.
 func (s *StreamValue) nextForWorkflows() int64 {
@@ -114,7 +130,7 @@ func IDOfName(name string) streams.ID {
 	return streams.ID{Ms: math.MaxUint64, Seq: xxh3.HashString(name)}
 }
 
-// NameChanged tells the JobObserver that a job without an entry may have a new state.
+// NameChanged notifies the JobObserver that a job without an entry may have a new state.
 func (s *StreamValue) NameChanged(name string) {
 	if s.db.state.jobs.Enabled() {
 		id := IDOfName(name)

@@ -11,7 +11,7 @@ func (w *Graph) Check() error {
 	if w == nil {
 		return nil
 	}
-	var bytes int64
+	var bytes, copies int64
 	var edges, failed, ready, indexed int
 	edgesOf, groups, orders := map[Key]int{}, map[string]GroupStats{}, map[uint64]bool{}
 	for j := range w.Jobs("") {
@@ -34,7 +34,7 @@ func (w *Graph) Check() error {
 		if stored, _ := trees.Of(w.byID).Get(d); d.edges != n || (stored == d) != d.indexed() {
 			return corrupt("dependency %q is not indexed correctly", k.Name)
 		}
-		bytes, indexed = bytes+d.size(), indexed+one(d.indexed())
+		bytes, copies, indexed = bytes+d.size(), copies+d.copies(), indexed+one(d.indexed())
 	}
 	for name, stats := range groups {
 		if w.Group(name) != stats {
@@ -46,7 +46,7 @@ func (w *Graph) Check() error {
 		trees.Of(w.dependencies).Len(), trees.Of(w.byID).Len(), trees.Of(w.edges).Len(), trees.Of(w.blockers).Len(),
 		trees.OfIntMap(&w.ready).Len(), trees.OfMap(&w.groups).Len(),
 	}
-	if counted != stored || bytes != w.bytes {
+	if counted != stored || bytes != w.bytes || copies != w.copies {
 		return corrupt("its trees have %v items and %d bytes instead of %v and %d", stored, w.bytes, counted, bytes)
 	}
 	return nil

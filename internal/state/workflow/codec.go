@@ -188,7 +188,9 @@ func (w *Graph) readJob(r *reader) {
 		}
 		_, twice := trees.Of(w.edges).Set(edge{d.Key, j.Name, seen})
 		r.require(!twice)
-		d.edges++ // no clone shares it yet
+		shared := *d
+		shared.edges++
+		w.replaceDependency(d, &shared)
 		j.After = append(j.After, d.Name)
 		j.tally(seen, 1)
 		if seen == failure {

@@ -64,6 +64,8 @@ func (d *Dependency) size() int64 {
 	return int64(dependencyOverhead + len(d.Name) + len(d.Group) + len(d.Result))
 }
 
+func (d *Dependency) copies() int64 { return int64(len(d.Result)) * int64(max(d.edges-1, 0)) }
+
 func (d *Dependency) indexed() bool { return !d.ID.IsZero() && !d.State.Final() }
 
 // Dependency returns a dependency, which must not be modified, or nil if no job waits for it.
@@ -136,6 +138,7 @@ func (w *Graph) Update(d Dependency) {
 func (w *Graph) replaceDependency(old, d *Dependency) {
 	if old != nil {
 		w.bytes -= old.size()
+		w.copies -= old.copies()
 		if old.indexed() && (d == nil || !d.indexed() || d.ID != old.ID) {
 			trees.Of(w.byID).Delete(old)
 		}
@@ -146,6 +149,7 @@ func (w *Graph) replaceDependency(old, d *Dependency) {
 		return
 	}
 	w.bytes += d.size()
+	w.copies += d.copies()
 	trees.Of(w.dependencies).Set(d)
 	if d.indexed() {
 		trees.Of(w.byID).Set(d)

@@ -36,6 +36,7 @@ type Graph struct {
 	groups  trees.Map[GroupStats]
 	records records
 	bytes   int64 // without the records
+	copies  int64 // see Copies
 }
 
 // GroupStats summarizes the jobs that wait for the outcomes in one consumer group.
@@ -97,6 +98,9 @@ func (w *Graph) Bytes() int64 {
 	}
 	return graphOverhead + w.bytes + w.records.bytes
 }
+
+// Copies returns how many bytes the release of all jobs would add, because several of them get the same result.
+func (w *Graph) Copies() int64 { return w.copies }
 
 // Groups yields the groups that jobs name, in byte order.
 func (w *Graph) Groups() iter.Seq2[string, GroupStats] {

@@ -203,11 +203,16 @@ func (w *Graph) Cancel(name string, h Host) bool {
 // HasReady reports whether Release has work.
 func (w *Graph) HasReady() bool { return w != nil && trees.OfIntMap(&w.ready).Len() > 0 }
 
-// Release removes the oldest job that is ready, and returns it with its dependencies. The caller adds its entry,
+// NextReady returns the oldest job that is ready. There must be one.
+func (w *Graph) NextReady() *Job {
+	_, name, _ := trees.OfIntMap(&w.ready).Min()
+	return w.Job(name)
+}
+
+// Release removes the job of NextReady, and returns it with its dependencies. The caller adds its entry,
 // and calls Bind. The job is nil if a queued change has ended its readiness. cost counts the visited edges.
 func (w *Graph) Release(h Host) (j *Job, after []*Dependency, cost int) {
-	_, name, _ := trees.OfIntMap(&w.ready).Min()
-	j = w.Job(name)
+	j = w.NextReady()
 	cost = len(j.After)
 	if j.failed > 0 { // only failures can be outdated
 		j = w.refresh(j, h)

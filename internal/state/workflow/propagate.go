@@ -48,7 +48,7 @@ func (w *Graph) advance(k Key, h Host) (cost int, more bool) {
 	trees.Of(w.queued).Set(edge{on: k, job: e.job + "\x00"})
 	old := w.Job(e.job)
 	j := *old
-	if !w.see(&j, e) {
+	if !w.updateEdge(&j, e) {
 		w.Cancel(j.Name, h)
 		return 1 + len(j.After), true
 	}
@@ -56,8 +56,8 @@ func (w *Graph) advance(k Key, h Host) (cost int, more bool) {
 	return 1, true
 }
 
-// see updates an edge and the counters of its job. It returns false instead if the job must be cancelled.
-func (w *Graph) see(j *Job, e edge) bool {
+// updateEdge updates an edge and the counters of its job. It returns false instead if the job must be cancelled.
+func (w *Graph) updateEdge(j *Job, e edge) bool {
 	state := w.Dependency(e.on).State
 	if state == Cancelled && !j.runsAnyway() {
 		return false
@@ -86,7 +86,7 @@ func (w *Graph) refresh(old *Job, h Host) *Job {
 	j := *old
 	for _, name := range j.After {
 		e, _ := trees.Of(w.edges).Get(edge{on: Key{name, j.Group}, job: j.Name})
-		if !w.see(&j, e) {
+		if !w.updateEdge(&j, e) {
 			w.Cancel(j.Name, h)
 			return nil
 		}
