@@ -97,6 +97,22 @@ func TestRecoveryPassesNoIntactEntry(t *testing.T) {
 	}
 }
 
+func TestRecoveryReportsAndKeepsTheDependentOfALostJob(t *testing.T) {
+	setup := []string{"XGROUP CREATE s ahead $", "XQ.SCHEDULE s next AFTER g 1 first IMPORTED 1 first 1-1 open - * f v"}
+	inBubble(t, "released", setup, func(t *testing.T, s *site) {
+		s.run("XREADGROUP GROUP g c COUNT 1 STREAMS s >", "XACK s g 1-1")
+		time.Sleep(time.Second)
+		s.Expect(t, "XREADGROUP GROUP ahead c STREAMS s > => after:first")
+		s.stop()
+		must.OK(t, s.disk.Remove(s.packFiles()[0]))
+		if report := s.recover(s.start()).String(); !strings.Contains(report, `possibly different: key "s"`) || !strings.Contains(report, `group "ahead"`) {
+			t.Errorf("the report is:\n%s", report)
+		}
+		time.Sleep(time.Second)
+		s.Expect(t, "XQ.JOB s g NAME next ORNEW => blocked-by first")
+	})
+}
+
 func TestRecoveryKeepsThePipelineOfAStoppedGroup(t *testing.T) {
 	inBubble(t, "blocking read", nil, func(t *testing.T, s *site) {
 		s.Exchange(t, "XADD other 1-1 f v", "XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >", "XADD s 601-1 f v")
