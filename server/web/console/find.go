@@ -39,10 +39,32 @@ func loadFind(r *request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	keys := &keysPage{Text: page.Text, Next: "0"}
-	err = r.findKeysOf(keys)
-	page.Streams, page.Keys, page.More = *found, keys.Keys, keys.Next != "0"
-	return "Search: " + display.Text(page.Text).String(), page, err
+	page.Streams = *found
+	return "Search: " + display.Text(page.Text).String(), page, page.findKeys(r)
+}
+
+// findKeys searches the databases in turn, until one has more keys than the page can scan or show.
+func (page *findPage) findKeys(r *request) error {
+	_, databases, err := r.keyspace()
+	if isNoPerm(err) {
+		databases = []int{0}
+	} else if err != nil {
+		return err
+	}
+	for _, db := range databases {
+		if err := r.do("SELECT", db).Err(); err != nil {
+			return err
+		}
+		keys := &keysPage{Database: db, Text: page.Text, Next: "0", Keys: page.Keys}
+		if err := r.findKeysOf(keys); err != nil {
+			return err
+		}
+		page.Keys, page.More = keys.Keys, keys.Next != "0" || (len(keys.Keys) >= maxKeys && db != databases[len(databases)-1])
+		if page.More {
+			break
+		}
+	}
+	return nil
 }
 
 // streamsWith returns the streams that have an entry with the given ID, searching for at most searchTimeout. The first and last ID of
@@ -73,6 +95,5 @@ func (r *request) streamsWith(id string) (found []subject, err error) {
 		}
 		more = skip+maxStreams < part.InAll
 	}
-	err = r.do("SELECT", 0).Err()
-	return found, err
+	return found, nil
 }

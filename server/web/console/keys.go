@@ -50,6 +50,19 @@ func loadKeys(r *request) (string, any, error) {
 	}
 	q := r.URL.Query()
 	page := &keysPage{pageURL: pageURL{r.URL}, Database: p.Database, Text: q.Get("text"), Largest: q.Get("by") == "memory", Next: cmp.Or(q.Get("after"), "0")}
+	page.InAll, page.Databases, err = r.countKeys()
+	if err != nil && !isNoPerm(err) {
+		return "", nil, err
+	}
+	if len(q) == 0 {
+		if err := r.selectFirstWithKeys(page); err != nil {
+			return "", nil, err
+		}
+	}
+	if len(page.Databases) > 0 && !slices.Contains(page.Databases, page.Database) {
+		page.Databases = append(page.Databases, page.Database)
+		slices.Sort(page.Databases)
+	}
 	if page.Text == "" {
 		page.Prefix = display.Text(q.Get("prefix"))
 		if page.Tree, err = loadKeyTree(r, page.Database, page.Prefix); err != nil {
@@ -64,15 +77,38 @@ func loadKeys(r *request) (string, any, error) {
 	if err == nil {
 		err = r.describe(page.Keys)
 	}
-	if err != nil {
-		return "", nil, err
-	}
-	page.InAll, err = r.countKeys(page)
-	if isNoPerm(err) {
-		err = nil
+	if page.InAll >= 0 {
+		page.InAll = max(page.InAll, len(page.Keys)) // the counts are not read atomically
 	}
 	return "Keys", page, err
 }
+
+// selectFirstWithKeys selects the first database that may have non-stream keys, for a URL that names none.
+func (r *request) selectFirstWithKeys(page *keysPage) error {
+	if page.InAll <= 0 {
+		return nil
+	}
+	for i, db := range page.Databases {
+		page.Database = db
+		if err := r.do("SELECT", db).Err(); err != nil || i == len(page.Databases)-1 {
+			return err
+		}
+		sample := &keysPage{Next: "0"}
+		found, err := r.scanKeys(sample, treeScan)
+		if err != nil || len(found) > 0 || sample.Next != "0" {
+			return err
+		}
+	}
+	return nil
+}
+
+// With returns the URL of the same page with some parameters changed. It always names the database.
+func (p *keysPage) With(pairs ...any) string {
+	return p.pageURL.With(append(pairs, "db", p.Database)...)
+}
+
+// OtherDatabases reports whether the page must name its database.
+func (p *keysPage) OtherDatabases() bool { return len(p.Databases) > 1 || p.Database != 0 }
 
 // pattern returns the SCAN pattern for the page's search text or prefix.
 func (p *keysPage) pattern() string {
@@ -102,7 +138,8 @@ func (r *request) scanKeys(page *keysPage, count int) (keys []key, err error) {
 }
 
 // findKeysOf fills the page with the next keys. There may be few keys among many streams, so it increases COUNT while it finds few. If
-// it finds too many, it retries from the previous cursor, since cursors never expire.
+// it finds too many, it retries from the previous cursor, since cursors never expire. It accepts any reply to the lowest COUNT,
+// which a SCAN exceeds when it continues with the next partition.
 func (r *request) findKeysOf(page *keysPage) error {
 	until := time.Now().Add(keyScanTimeout)
 	for count := maxKeys; len(page.Keys) < maxKeys && time.Now().Before(until); {
@@ -111,7 +148,7 @@ func (r *request) findKeysOf(page *keysPage) error {
 		if err != nil {
 			return err
 		}
-		if len(found) > maxKeys {
+		if len(found) > maxKeys && count > maxKeys {
 			page.Next, count = before, max(count/8, maxKeys)
 			continue
 		}
@@ -185,13 +222,22 @@ func deadline(left int64) string {
 	return display.Short(float64(left) / 1000)
 }
 
-// countKeys returns the number of non-stream keys, and adds the non-empty databases to the page.
-func (r *request) countKeys(page *keysPage) (int, error) {
-	text, err := r.do("INFO", "keyspace").Text()
+// countKeys returns the number of non-stream keys, or -1 if it is unknown, and the non-empty databases.
+func (r *request) countKeys() (int, []int, error) {
+	all, databases, err := r.keyspace()
 	if err != nil {
-		return -1, err
+		return -1, nil, err
 	}
-	all := 0
+	report, err := r.report()
+	if err != nil {
+		return -1, databases, err
+	}
+	return max(all-report.InAll, 0), databases, nil
+}
+
+// keyspace returns the number of all keys, and the non-empty databases.
+func (r *request) keyspace() (keys int, databases []int, err error) {
+	text, err := r.do("INFO", "keyspace").Text()
 	for line := range strings.Lines(text) {
 		name, facts, found := strings.Cut(line, ":keys=")
 		db, err := strconv.Atoi(strings.TrimPrefix(name, "db"))
@@ -200,12 +246,8 @@ func (r *request) countKeys(page *keysPage) (int, error) {
 		}
 		number, _, _ := strings.Cut(facts, ",")
 		n, _ := strconv.Atoi(number)
-		all += n
-		page.Databases = append(page.Databases, db)
+		keys += n
+		databases = append(databases, db)
 	}
-	report, err := r.report()
-	if err != nil {
-		return -1, err
-	}
-	return max(all-int(report.InAll), len(page.Keys)), nil // the two counts are not read atomically
+	return keys, databases, err
 }

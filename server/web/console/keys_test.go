@@ -5,6 +5,8 @@ package console_test
 import (
 	"fmt"
 	"net/url"
+	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -54,4 +56,48 @@ func TestConsoleShowsWhatIsOnDisk(t *testing.T) {
 	r := nodetest.Start(t, mem, servertest.ByHand, servertest.OnHTTP("127.0.0.1:0")).Reader(t, "")
 	r.Says(r.Open("/", nil), "of cold entries", true)
 	r.Says(r.Open("/stream?in="+url.QueryEscape("key=s"), nil), "until ID 1996", true)
+}
+
+// With several partitions, SCAN may return more keys than its COUNT.
+func TestConsoleListsEveryKeyOfSeveralPartitions(t *testing.T) {
+	t.Parallel()
+	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"), servertest.InPartitions(4))
+	const keys = 330
+	c, r := nodetest.Dial(t, p), p.Reader(t, "")
+	for i := range keys {
+		c.Must(t, fmt.Sprintf("SET {k%d}:key v", i))
+	}
+	name, more := regexp.MustCompile(`<b><bdi>(.*?)</bdi>`), regexp.MustCompile(`href="([^"]*)">More keys`)
+	for _, first := range []string{"/keys", "/keys?text=key"} {
+		var listed []string
+		for path, pages := first, 0; path != "" && pages < keys/50; pages++ {
+			page := r.Open(path, nil)
+			for _, match := range name.FindAllStringSubmatch(page, -1) {
+				listed = append(listed, match[1])
+			}
+			path = ""
+			if next := more.FindStringSubmatch(page); next != nil {
+				path = next[1]
+			}
+		}
+		slices.Sort(listed)
+		if all, distinct := len(listed), len(slices.Compact(listed)); all != keys || distinct != keys {
+			t.Errorf("%s lists %d keys, %d of them distinct; want %d", first, all, distinct, keys)
+		}
+	}
+	r.Shows("/find?text=key", "}:key")
+}
+
+func TestConsoleFindsKeysInOtherDatabases(t *testing.T) {
+	t.Parallel()
+	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"), servertest.InPartitions(4))
+	c, r := nodetest.Dial(t, p), p.Reader(t, "")
+	c.Must(t, "SELECT 1")
+	c.Must(t, "SET elsewhere v")
+	r.Shows("/keys", "elsewhere", "<b>db1</b>")
+	r.Shows("/keys?db=0", "No keys in db0", `href="/keys?db=1"`)
+	r.Shows("/find?text=elsew", "/key?db=1&key=elsewhere")
+	c.Must(t, "SELECT 0")
+	c.Must(t, "XADD stream * f v")
+	r.Shows("/keys", "elsewhere")
 }
