@@ -20,7 +20,7 @@ import (
 func TestConsoleLayout(t *testing.T) {
 	node.NeedHeavy(t)
 	t.Parallel()
-	empty, full := node.NewServer(t, t.TempDir()), node.NewServer(t, t.TempDir())
+	empty, full := startConsole(t), startConsole(t)
 	opened := fillForLayout(t, full.Client())
 	paths := map[string]string{
 		"overview": "/", "streams": "/streams", "groups": "/groups", "causes": "/letters", "keys": "/keys", "channels": "/channels", "clients": "/clients", "users": "/users",
@@ -41,7 +41,7 @@ func TestConsoleLayout(t *testing.T) {
 func TestConsoleLayoutOfAStream(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	node.MustDo(t, c, "XADD", "s", "1-0", "f", "v")
 	for i := range 20 {
@@ -66,7 +66,7 @@ func TestConsoleLayoutOfAStream(t *testing.T) {
 func TestConsoleLayoutOfAJob(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	addJobs(t, c, 2)
 	node.MustDo(t, c, "XREADGROUP", "GROUP", "g", hostile, "STREAMS", "s", ">")

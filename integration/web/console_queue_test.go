@@ -15,7 +15,7 @@ import (
 func TestConsoleMakesAWorkQueue(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	node.MustDo(t, c, "XGROUP", "CREATE", hostile, hostile, "0", "MKSTREAM")
 	b := browser.Open(t, p.Console())
@@ -42,7 +42,7 @@ func TestConsoleMakesAWorkQueue(t *testing.T) {
 func TestConsoleRequeuesDeadLetters(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	const many = 3000
 	group := "g" + hostile
@@ -80,7 +80,7 @@ func TestConsoleRequeuesDeadLetters(t *testing.T) {
 // arrive.
 func TestConsoleShowsDeadLetters(t *testing.T) {
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	giveUp := func(stream, customer, why string) {
 		id := node.MustDo(t, c, "XADD", stream, "*", "customer", customer, hostile, hostile)

@@ -37,7 +37,7 @@ func addPast(t *testing.T, c goredis.Client, stream string, n int) (first int64)
 func TestConsoleGetsALateGroupGoing(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	first := addPast(t, c, "payments", 300)
 	node.MustDo(t, c, "CONFIG", "SET", "group-may-lag", "1ms")
@@ -95,7 +95,7 @@ func TestConsoleGetsALateGroupGoing(t *testing.T) {
 func TestConsoleAsksBeforeItDestroys(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	addPast(t, c, hostile, 30)
 	node.MustDo(t, c, "XGROUP", "CREATE", hostile, hostile, "0")
@@ -146,7 +146,7 @@ func TestConsoleAsksBeforeItDestroys(t *testing.T) {
 func TestConsoleFindsStreams(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	for i := range 250 {
 		node.MustDo(t, c, "XADD", "stream:"+strconv.Itoa(i), "*", "f", "v")
@@ -169,7 +169,7 @@ func TestConsoleFindsStreams(t *testing.T) {
 // Each entry has its own page, which stays open while other entries are added, and even after the entry is deleted.
 func TestConsoleKeepsAnOpenedEntry(t *testing.T) {
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	id := node.MustDo(t, c, "XADD", "jobs", "*", "do", "mail to ann").(string)
 	b := browser.Open(t, p.Console())

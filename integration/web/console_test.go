@@ -18,7 +18,7 @@ const hostile = `<script>document.title="owned"</script>'"><img src=x onerror=al
 
 func TestConsoleShowsHostileNamesAsText(t *testing.T) {
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	old := time.Now().Add(-10*time.Hour - time.Minute).UnixMilli() // the displayed age stays the same for an hour
 	node.MustDo(t, c, "XADD", hostile, old, "f", "v")
@@ -98,7 +98,7 @@ func TestConsoleSaysWhetherANodeCanBeRestarted(t *testing.T) {
 func TestConsoleRunsTheFirstSteps(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	b := browser.Open(t, p.Console())
 	b.Open("/")
 	for i, reply := range []string{`-0"`, "OK", `"ann"`, `"w1"`} {

@@ -14,7 +14,7 @@ import (
 // The users page creates a user and shows the password once. It is hidden from users who lack permission to manage users.
 func TestConsoleUsers(t *testing.T) {
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	node.MustDo(t, c, "XADD", "orders", "*", "f", "v")
 	b := browser.Open(t, p.Console())

@@ -16,7 +16,7 @@ import (
 // The test is not parallel, because all tabs share the cookie with the time zone.
 func TestConsoleShowsTheBrowsersTimeOnAFirstVisit(t *testing.T) {
 	node.Trial(t)
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	node.MustDo(t, p.Client(), "XADD", "s", "1577880000000", "f", "v") // 2020-01-01 12:00 UTC
 	b := browser.Open(t, p.Console())
 	b.Emulate(1280, "light")

@@ -15,7 +15,7 @@ import (
 func TestConsoleClientsKeysAndChannels(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	c := p.Client()
 	node.MustDo(t, c, "CONFIG", "SET", "slowlog-log-slower-than", 0)
 	node.MustDo(t, c, "SET", hostile, hostile+strings.Repeat("long", 500), "EX", 100_000)

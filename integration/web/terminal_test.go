@@ -14,7 +14,7 @@ import (
 // A terminal keeps its connection from one command to the next.
 func TestConsoleTerminalIsOneSession(t *testing.T) {
 	t.Parallel()
-	p := node.NewServer(t, t.TempDir())
+	p := startConsole(t)
 	prompt := "db0>"
 	for _, step := range []struct{ command, want string }{
 		{"SELECT 1", "OK\ndb1>"},

@@ -9,13 +9,11 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/server/nodetest"
-	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // What users mark stays text, and a user without the right to mark sees no button for it.
 func TestConsoleShowsMarksInTheHistory(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Do(t, "ACL SETUSER guest on >x ~* +@read +@connection +millrace|overview +millrace|history")
 	c.Do(t, "ACL SETUSER other on >x ~* +@read +@connection")
@@ -36,7 +34,7 @@ func TestConsoleShowsMarksInTheHistory(t *testing.T) {
 
 // A user that may read everything can open all pages that the menu offers.
 func TestRoleOfReadersOpensTheMenu(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	form := p.Reader(t, "").Open("/users?user=eve&may=look&keys=*", nil)
 	command := regexp.MustCompile(`name="command" value="([^"]+)"`).FindStringSubmatch(form)
 	if command == nil {
@@ -57,7 +55,7 @@ func TestRoleOfReadersOpensTheMenu(t *testing.T) {
 // A new node shows its first hour, not a day in which nothing can be seen. A user who may only look has no button for the first steps
 // or to listen, and is denied nothing by looking.
 func TestFirstVisitOfAReader(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Do(t, "ACL SETUSER guest on >x ~* +@read +@connection +pubsub +millrace|overview +millrace|history")
 	r, guest := p.Reader(t, ""), p.Reader(t, "guest:x")

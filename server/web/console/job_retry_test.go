@@ -10,14 +10,13 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // failedJobs starts a node whose queue has the jobs 1-1 to n-1. All have failed once in the given way,
 // FAIL or FATAL, and the newest has failed first.
 func failedJobs(t *testing.T, n int, how string) (*servertest.Client, *servertest.Reader) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Expect(t, `XGROUP CREATE s g 0 MKSTREAM
 		XQ.SET s GROUP g ACKWAIT 900000 HISTORY 900000 BACKOFF 900000 900000 DEADLETTER 5 {s}.dead`)

@@ -9,14 +9,13 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // jobConsole starts a node with the queue g of the stream s. Of its jobs, 1-0 is dead, 2-0 done,
 // 3-0 retrying and 4-0 running.
 func jobConsole(t *testing.T, options string) (*nodetest.Node, *servertest.Client, *servertest.Reader) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Expect(t, `XGROUP CREATE s g 0 MKSTREAM
 		XQ.SET s GROUP g ACKWAIT 600000 DEADLETTER 5 {s}.dead`+options+`

@@ -12,13 +12,12 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // The console shows what keys of each type hold, in steps when that is much.
 func TestConsoleShowsEveryType(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	for i := range 150 {
 		c.Do(t, fmt.Sprintf("RPUSH list element%d", i))

@@ -16,7 +16,6 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 var loginOfOps = regexp.MustCompile(`name="id" value="(\d+)"><input type="hidden" name="user" value="ops"`)
@@ -73,7 +72,7 @@ func TestLoginsOfAllConsoles(t *testing.T) {
 // An open page gets news until its user logs out, or could not log in any more.
 func TestOpenPageEndsWithItsLogin(t *testing.T) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	for name, end := range map[string]func(*servertest.Reader){
 		"logout":       func(r *servertest.Reader) { r.Open("/logout", url.Values{}) },

@@ -8,12 +8,10 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/server/nodetest"
-	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 func TestUserPresetsDoTheirJobs(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	console, admin := p.Reader(t, ""), nodetest.Dial(t, p)
 	for _, row := range []struct{ preset, allowed, denied string }{
 		{"write", `MULTI; XADD KEY 1 f v; XADD KEY 2 f v; EXEC; XGROUP CREATE KEY g 0;

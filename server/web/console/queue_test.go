@@ -11,12 +11,11 @@ import (
 
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // The console shows the XQ.SET before it sends it, and offers it only to users with the right to it.
 func TestConsoleSetsWhatAGroupDoes(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Do(t, "XADD payments * f v")
 	c.Do(t, "XGROUP CREATE payments ledger 0")
@@ -40,7 +39,7 @@ func TestConsoleSetsWhatAGroupDoes(t *testing.T) {
 
 // The console shows the XQ.SET for what a stream keeps before it sends it.
 func TestConsoleSetsWhatAStreamKeeps(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Do(t, "XADD jobs * f v")
 	c.Do(t, "ACL SETUSER guest on >x ~* +@read +@connection +millrace +acl|whoami +acl|dryrun")
@@ -58,7 +57,7 @@ func TestConsoleSetsWhatAStreamKeeps(t *testing.T) {
 }
 
 func TestConsoleFindsAndUnsetsTheKeysOfACompactedStream(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Do(t, "XQ.SET prices MAXLEN 9 COMPACTBY sku")
 	c.Do(t, "XADD prices 1-0 sku <b> cents 45")
@@ -90,7 +89,7 @@ func addLetters(t *testing.T, c *servertest.Client, errors ...string) {
 
 // Dead letters go back by their cause, one by one, or all; the page says what became of them, and why some stay.
 func TestConsoleSendsDeadLettersBack(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Do(t, "XGROUP CREATE payments ledger 0 MKSTREAM")
 	c.Do(t, "XQ.SET payments GROUP ledger ACKWAIT 1000 DEADLETTER 9 {payments}.dead")
@@ -141,7 +140,7 @@ func TestConsoleSendsDeadLettersBack(t *testing.T) {
 
 // What is scheduled stands on the page of its stream. Users with the right to it can cancel it there.
 func TestConsoleCancelsWhatIsScheduled(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Do(t, "XQ.SCHEDULE jobs \xff<b> IN 3600000 EVERY 60000 * do mail")
 	for i := range 12 {
@@ -178,7 +177,7 @@ func TestConsoleCancelsWhatIsScheduled(t *testing.T) {
 }
 
 func TestConsoleAddsCronSchedules(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c, r := nodetest.Dial(t, p), p.Reader(t, "")
 	c.Do(t, "XQ.SCHEDULE jobs taken IN 3600000 EVERY 500000 * do mail")
 	form := func(name, rule string) string {
@@ -217,7 +216,7 @@ func TestConsoleAddsCronSchedules(t *testing.T) {
 }
 
 func TestConsoleShowsDeliveryRules(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c, r := nodetest.Dial(t, p), p.Reader(t, "")
 	const group = "?key=mails&group=g"
 	for _, line := range []string{
@@ -243,7 +242,7 @@ func TestConsoleShowsDeliveryRules(t *testing.T) {
 }
 
 func TestBacklogAndParkedJobsAreReported(t *testing.T) {
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c, r, scaler := nodetest.Dial(t, p), p.Reader(t, ""), p.Reader(t, "keda:x")
 	c.Expect(t, `
 		ACL SETUSER keda on >x %R~jobs +xinfo|groups +xq.info

@@ -14,7 +14,6 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // markup is a name that is not UTF-8, and that would add an element to a page that does not escape it.
@@ -31,7 +30,7 @@ func submatches(source, pattern string) (all []string) {
 func TestConsoleSortsAllGroups(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; other tests of the console run the same goroutines")
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	for _, command := range []string{
 		"XADD a 1700000000000 f v", "XADD a * f v", "XADD a * f v", "XGROUP CREATE a old 0", "XGROUP CREATE a busy 0", "XREADGROUP GROUP busy w STREAMS a >",
@@ -71,7 +70,7 @@ func TestConsoleSortsAllGroups(t *testing.T) {
 
 func TestConsoleFormatsJSON(t *testing.T) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	const value, want = `{"z":1.10,"a":["\u00e9<img>"]}`, "{\n  \"z\": 1.10,\n  \"a\": [\n    \"\\u00e9<img>\"\n  ]\n}"
 	c.DoWords(t, "XADD", "s", "1-0", "json", value, "broken", `{"a":`+markup)
@@ -86,7 +85,7 @@ func TestConsoleFormatsJSON(t *testing.T) {
 func TestConsoleShowsAKeyTree(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; other tests of the console run the same goroutines")
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	for _, key := range []string{"user:1:name", "user:1:mail", "user:2:name", "u*:1", "u*:2", markup + ":1", "plain"} {
 		c.DoWords(t, "SET", key, "v")
@@ -122,7 +121,7 @@ func TestConsoleShowsAKeyTree(t *testing.T) {
 // Errors that differ only in numbers and IDs are one cause. Listing, redriving and deleting a cause affect exactly its dead letters.
 func TestConsoleGroupsDeadLettersByMaskedCause(t *testing.T) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	c := nodetest.Dial(t, p)
 	c.Do(t, "XGROUP CREATE payments ledger 0 MKSTREAM")
 	c.Do(t, "XQ.SET payments GROUP ledger ACKWAIT 600000 DEADLETTER 9 {payments}.dead")
@@ -156,7 +155,7 @@ func TestConsoleGroupsDeadLettersByMaskedCause(t *testing.T) {
 
 func TestConsolePutsActionsAboveEntries(t *testing.T) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"))
+	p := startNode(t)
 	nodetest.Dial(t, p).Do(t, "XADD "+markup+" * f v")
 	r := p.Reader(t, "")
 	above, _, _ := strings.Cut(r.Source("/stream?key="+url.QueryEscape(markup), nil), `id="entries"`)

@@ -11,13 +11,12 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // TopicConsole creates the topic of onTopic in the console of a node with four partitions.
 func TopicConsole(t *testing.T) (*nodetest.Node, *servertest.Client, *servertest.Reader) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"), servertest.InPartitions(4))
+	p := startNode(t)
 	r := p.Reader(t, "")
 	r.Submits("/streams/make", "name=t&shards=4&field=k&group=g", "Created topic t with consumer group g.")
 	return p, nodetest.Dial(t, p), r
