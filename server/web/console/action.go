@@ -1,15 +1,16 @@
 package console
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
 	"path"
 	"strings"
-	"time"
 
 	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/errcode"
@@ -43,7 +44,7 @@ var actions = map[string]action{
 	"/stream/remove": withSubject(deleteStream),
 	"/stream/cancel": withSubject(cancel),
 	"/stream/cron":   withSubject(addSchedule),
-	"/stream/keep":   withSubject(setPolicy),
+	"/stream/keep":   withSubject(applyRetention),
 
 	"/letters/back":   withSubject(redrive),
 	"/letters/delete": withSubject(deleteDeadLetters),
@@ -59,7 +60,7 @@ var actions = map[string]action{
 	"/group/give":    withSubject(reassignSilent),
 	"/group/release": withSubject(releaseSilent),
 	"/group/pending": withSubject(handleChosen),
-	"/group/policy":  withSubject(setPolicy),
+	"/group/policy":  withSubject(applyPolicy),
 
 	"/job/cancel": withSubject(cancelJobs),
 	"/job/retry":  withSubject(retryJobs),
@@ -70,6 +71,7 @@ var actions = map[string]action{
 	"/key/delete":       withSubject(deleteKey),
 
 	"/users/change": changeUser,
+	"/users/switch": switchUser,
 	"/users/delete": deleteUser,
 	"/users/logout": logOutOther,
 
@@ -107,20 +109,16 @@ const maxForm = 1 << 20
 // act returns a handler that runs an action, and redirects back to the submitting page, which shows the result. A request made by
 // JavaScript gets the result as plain text.
 func (c *Console) act(run action) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		req := c.form(w, r)
-		if req == nil {
-			return
-		}
+	return c.submit(func(w http.ResponseWriter, req *request) {
 		defer req.conn.Close()
+		r := req.Request
 		if wantsText(r) {
 			req.progress = streamText(w)
-		} else {
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(runTimeout)) // an action may take long
 		}
 		message, err := run(req)
 		var ask *question
 		if errors.As(err, &ask) {
+			c.saveDraft(w, r, c.logins.user(r), r.PostForm) // for Go back
 			c.render(w, r, http.StatusOK, confirmPage, &view{Title: ask.Text, Data: ask.of(r), may: req.may})
 			return
 		}
@@ -133,34 +131,22 @@ func (c *Console) act(run action) http.Handler {
 		} else {
 			c.logger.Info("changed in the console", "did", message, "user", c.logins.user(r), "client", r.RemoteAddr)
 		}
-		if own != nil {
+		switch {
+		case wantsText(r):
+			req.reportProgress(message)
+		case err != nil:
+			c.refuse(w, r, message)
+		case own != nil:
 			if own.back != "" {
 				w.Header().Set("Refresh", "10; url="+own.back)
 			}
 			c.render(w, r, http.StatusOK, own.page, &view{Title: own.title, Data: own.data, may: req.may})
-			return
+		default:
+			dropDraft(w, r)
+			setNotice(w, r, message)
+			http.Redirect(w, r, returnURL(r), http.StatusSeeOther)
 		}
-		if wantsText(r) {
-			req.reportProgress(message)
-			return
-		}
-		setNotice(w, r, message)
-		http.Redirect(w, r, returnURL(r), http.StatusSeeOther)
 	})
-}
-
-// form opens the request's connection, which checks the login, and then parses the form. If either step fails, it responds with the
-// error and returns nil.
-func (c *Console) form(w http.ResponseWriter, r *http.Request) *request {
-	req := c.connect(w, r)
-	if req == nil {
-		return nil
-	}
-	if !c.readForm(w, r, maxForm) {
-		_ = req.conn.Close() // nothing was sent
-		return nil
-	}
-	return req
 }
 
 // readForm parses the form of a request. On failure, it responds with the error and returns false.
@@ -173,12 +159,34 @@ func (c *Console) readForm(w http.ResponseWriter, r *http.Request, limit int64) 
 	return err == nil
 }
 
-// returnURL returns the URL to show after an action: the one in the form's "to" field, or else the page that submitted the form.
+// returnURL returns the URL to show after an action: the one in the parameter "to", or else the page that submitted the form.
 func returnURL(r *http.Request) string {
-	if to := r.PostFormValue("to"); to != "" {
-		return localURL(to)
+	return localURL(cmp.Or(r.FormValue("to"), cameFrom(r)))
+}
+
+// formURL returns the URL of the page with the submitted form. For a form with a preview, it includes the input.
+func formURL(r *http.Request) string {
+	if r.PostForm.Has(backField) {
+		return localURL(r.PostFormValue(backField))
 	}
-	return cameFrom(r)
+	if r.Referer() == "" {
+		return returnURL(r)
+	}
+	from := cameFrom(r)
+	if !r.PostForm.Has(applyField) {
+		return from
+	}
+	page, _, _ := strings.Cut(from, "?")
+	return page + "?" + without(r.PostForm, applyField).Encode()
+}
+
+// without returns a copy of a form that lacks some fields.
+func without(form url.Values, names ...string) url.Values {
+	rest := maps.Clone(form)
+	for _, name := range names {
+		rest.Del(name)
+	}
+	return rest
 }
 
 // cameFrom returns the URL of the page that submitted the form, according to the Referer header.

@@ -39,11 +39,6 @@ type confirmation struct {
 }
 
 func (q *question) of(r *http.Request) confirmation {
-	form := make(map[string][]string)
-	for name, values := range r.PostForm {
-		if name != "to" {
-			form[name] = values
-		}
-	}
-	return confirmation{q, r.URL.RequestURI(), returnURL(r), cameFrom(r), form}
+	form := without(r.PostForm, "to", tokenField, applyField, backField)
+	return confirmation{q, r.URL.RequestURI(), returnURL(r), formURL(r), form}
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"crypto/rand"
 	"embed"
 	"errors"
 	"fmt"
@@ -38,11 +39,14 @@ type Console struct {
 
 	handler  http.Handler // mux, wrapped by protected
 	sessions sessions
+
+	epoch       string // differs after a restart, which loses the submissions
+	submissions submissions
 }
 
 // New returns the handler of all pages.
 func New(open Open, logger *slog.Logger) *Console {
-	c := &Console{open: open, logger: logger, mux: http.NewServeMux()}
+	c := &Console{open: open, logger: logger, mux: http.NewServeMux(), epoch: rand.Text()[:8]}
 	files, err := fs.Sub(assets, "assets")
 	if err != nil {
 		panic(err) // the directory is embedded
@@ -52,7 +56,8 @@ func New(open Open, logger *slog.Logger) *Console {
 	c.mux.HandleFunc("POST /login", c.logIn)
 	c.mux.HandleFunc("POST /logout", c.logOut)
 	c.mux.HandleFunc("GET /v1", c.showAPI)
-	c.mux.HandleFunc("POST /run", c.run)
+	c.mux.Handle("POST /run", c.submit(c.run))
+	c.mux.Handle("GET /run", http.RedirectHandler("/terminal", http.StatusSeeOther))
 	c.mux.HandleFunc("POST /tail", c.tail)
 	for path, p := range pages {
 		c.mux.Handle("GET "+path, c.show(p))
@@ -94,6 +99,7 @@ type request struct {
 	jobState string           // the state whose jobs are listed, kept across live updates
 	days     dayCache         // history of the last day, cached across live updates
 	newest   *overview.Report // the overview report that was loaded last; nil if the page did not need one
+	draft    url.Values       // the input that the page restores, or nil
 	progress io.Writer        // receives an action's progress; nil if there is no reader
 }
 
@@ -163,12 +169,25 @@ const ClientName = "console"
 
 // connect opens the connection for a request. On failure, it responds with the error and returns nil.
 func (c *Console) connect(w http.ResponseWriter, r *http.Request) *request {
-	conn, err := c.open(r, c.logins.of(r), ClientName)
-	if err == nil {
-		return &request{Request: r, conn: conn, logins: &c.logins, zone: zoneOf(r)}
+	req, err := c.dial(r)
+	if err != nil {
+		c.fail(w, r, err)
 	}
-	c.fail(w, r, err)
-	return nil
+	return req
+}
+
+func (c *Console) dial(r *http.Request) (*request, error) {
+	conn, err := c.open(r, c.logins.of(r), ClientName)
+	if err != nil {
+		return nil, err
+	}
+	return &request{Request: r, conn: conn, logins: &c.logins, zone: zoneOf(r)}, nil
+}
+
+// needsLogin reports whether err rejects a missing or invalid login.
+func needsLogin(err error) bool {
+	refused, ok := errors.AsType[*loopback.Refused](err)
+	return (ok && refused.Status == http.StatusUnauthorized) || errcode.Is(err, errcode.NoAuth)
 }
 
 // fail responds with a user-facing error.
@@ -176,7 +195,7 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusBadGateway
 	var refused *loopback.Refused
 	switch {
-	case errors.As(err, &refused) && refused.Status == http.StatusUnauthorized, errcode.Is(err, errcode.NoAuth):
+	case needsLogin(err):
 		if wantsText(r) {
 			http.Error(w, "Log in first.", http.StatusUnauthorized)
 			return
@@ -194,5 +213,5 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
 		http.Error(w, withoutCode(err), status)
 		return
 	}
-	c.render(w, r, status, errorPage, &view{Title: "Request failed", Data: withoutCode(err)})
+	c.render(w, r, status, errorPage, &view{Title: "Request failed", Said: popNotice(w, r), Data: withoutCode(err)})
 }

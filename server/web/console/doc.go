@@ -14,6 +14,9 @@
 //  6. A browser is logged in for as long as its connection lasts, so a user who may kill clients can log it out from any node.
 //  7. A reply that is too long or endless is truncated, and the page shows a notice. So does a page whose counts come from a partial
 //     scan.
+//  8. A form runs once for each load of its page, and keeps its input after a refusal or a login. prepareForms and Console.submit do
+//     that for every POST form. A stored response or draft is shown only to its user, and is bounded in size and time.
+//  9. A form with a preview submits its fields, never the previewed command, and changes only the fields that were edited.
 //
 // A page is a template in the pages directory, plus a function that loads its data. The package depends on the report types of package
 // overview. Imported by server.

@@ -3,7 +3,6 @@
 package console_test
 
 import (
-	"html"
 	"net/url"
 	"regexp"
 	"testing"
@@ -36,11 +35,11 @@ func TestConsoleShowsMarksInTheHistory(t *testing.T) {
 func TestRoleOfReadersOpensTheMenu(t *testing.T) {
 	p := startNode(t)
 	form := p.Reader(t, "").Open("/users?user=eve&may=look&keys=*", nil)
-	command := regexp.MustCompile(`name="command" value="([^"]+)"`).FindStringSubmatch(form)
+	command := regexp.MustCompile(`<code>(ACL SETUSER [^<]+)`).FindStringSubmatch(form)
 	if command == nil {
 		t.Fatal(form)
 	}
-	nodetest.Dial(t, p).Do(t, html.UnescapeString(command[1])+" >x")
+	nodetest.Dial(t, p).Do(t, command[1]+" >x")
 	eve := p.Reader(t, "eve:x")
 	menu := regexp.MustCompile(`<nav.*?</nav>`).FindString(eve.Open("/", nil))
 	links := regexp.MustCompile(`href="([^"]+)"`).FindAllStringSubmatch(menu, -1)

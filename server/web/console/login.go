@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -19,7 +20,7 @@ const (
 	loginTTL  = 12 * time.Hour
 	maxLogins = 200
 	// maxLogin is the maximum size in bytes of the login form, which is read before authentication.
-	maxLogin = 16 << 10
+	maxLogin = 16<<10 + 2*maxDraft
 )
 
 // logins tracks the browsers that have logged in through the login page. Each holds a connection to the node, and is logged out when
@@ -34,6 +35,7 @@ type loginSession struct {
 	loopback.Login
 	conn  *loopback.Conn
 	addr  string // the browser's address at login, as shown by CLIENT LIST
+	form  string // the token of the login page
 	since time.Time
 	over  chan struct{} // closed when the login ends
 }
@@ -90,11 +92,16 @@ func (l *logins) currentUser(r *http.Request) *currentUser {
 func (l *logins) add(login loopback.Login, conn *loopback.Conn, r *http.Request) string {
 	l.end(r)
 	token := rand.Text()
-	s := &loginSession{Login: login, conn: conn, addr: r.RemoteAddr, since: time.Now(), over: make(chan struct{})}
+	s := &loginSession{Login: login, conn: conn, addr: r.RemoteAddr, form: r.PostFormValue(tokenField), since: time.Now(), over: make(chan struct{})}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byToken == nil {
 		l.byToken = make(map[string]*loginSession)
+	}
+	for t, other := range l.byToken {
+		if s.form != "" && other.form == s.form && other.Login == login {
+			l.removeLocked(t) // a double click, whose first response the browser has dropped
+		}
 	}
 	if len(l.byToken) >= maxLogins {
 		l.removeLocked(l.oldestLocked())
@@ -161,7 +168,10 @@ func (c *Console) WhileLoggedIn(next http.Handler) http.Handler {
 var loginPage = &page{name: "login"}
 
 // loginForm is the data of the login page.
-type loginForm struct{ User, To, Wrong string }
+type loginForm struct {
+	User, To, Wrong string
+	Draft           string // the form that the user submitted without a login; see packDraft
+}
 
 func (c *Console) showLogin(w http.ResponseWriter, r *http.Request) {
 	c.render(w, r, http.StatusOK, loginPage, &view{Title: "Log in", Data: loginForm{To: r.URL.Query().Get("to")}})
@@ -175,7 +185,8 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 	conn, err := c.open(r, &login, loginName(r))
 	var refused *loopback.Refused
 	if errors.As(err, &refused) && refused.Status == http.StatusUnauthorized {
-		c.render(w, r, http.StatusUnauthorized, loginPage, &view{Title: "Log in", Data: loginForm{login.User, r.PostFormValue("to"), "Invalid username or password."}})
+		again := loginForm{login.User, r.PostFormValue("to"), "Invalid username or password.", r.PostFormValue("draft")}
+		c.render(w, r, http.StatusUnauthorized, loginPage, &view{Title: "Log in", Data: again})
 		return
 	}
 	if err != nil {
@@ -186,6 +197,10 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 		Name: cookieOf(loginCookie, r), Value: c.logins.add(login, conn, r), Path: "/", MaxAge: int(loginTTL / time.Second),
 		HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,
 	})
+	if draft := r.PostFormValue("draft"); draft != "" {
+		c.saveDraft(w, r, cmp.Or(login.User, "default"), unpackDraft(draft))
+		setNotice(w, r, "Not submitted: your login had ended. Check the form, and submit it again.")
+	}
 	http.Redirect(w, r, localURL(r.PostFormValue("to")), http.StatusSeeOther) // not returnURL, which could lead back to the login page
 }
 

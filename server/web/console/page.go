@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"html/template"
+	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -67,8 +69,9 @@ type view struct {
 	Now     time.Time // in the viewer's time zone; set for pages that have a loader
 	Data    any
 
-	may  func(command ...any) bool
-	menu menu
+	may   func(command ...any) bool
+	menu  menu
+	draft url.Values // the input to restore, or nil
 }
 
 // menu holds the server state that the navigation shows.
@@ -161,6 +164,7 @@ func (c *Console) show(p *page) http.Handler {
 			c.follow(w, req, p)
 			return
 		}
+		req.draft = c.draft(r)
 		title, data, err := p.load(req)
 		var other redirect
 		if errors.As(err, &other) {
@@ -171,7 +175,10 @@ func (c *Console) show(p *page) http.Handler {
 			c.fail(w, r, err)
 			return
 		}
-		c.render(w, r, http.StatusOK, p, &view{Title: title, Said: popNotice(w, r), Live: !p.static, Now: req.now(), Data: data, may: req.may, menu: req.menu()})
+		dropDraft(w, r)
+		c.render(w, r, http.StatusOK, p, &view{
+			Title: title, Said: popNotice(w, r), Live: !p.static, Now: req.now(), Data: data, may: req.may, menu: req.menu(), draft: req.draft,
+		})
 	})
 }
 
@@ -190,7 +197,7 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, status int, p *
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	_, _ = b.WriteTo(w) // fails if the client has disconnected
+	_, _ = io.WriteString(w, prepareForms(b.String(), c.newToken(), v.draft)) // fails if the client has disconnected
 }
 
 const (
@@ -230,7 +237,8 @@ func (c *Console) follow(w http.ResponseWriter, r *request, p *page) {
 		if sum := sha256.Sum256(body.Bytes()); sum != last || time.Since(lastSent) > keepaliveEvery {
 			last, lastSent = sum, time.Now()
 			_ = out.SetWriteDeadline(lastSent.Add(liveEvery + keepaliveEvery)) // the stream outlives the server's write timeout
-			if writeEvent(w, event, title, body.String()) != nil || out.Flush() != nil {
+			content := prepareForms(body.String(), c.epoch+".", nil)           // the page's script adds its secret
+			if writeEvent(w, event, title, content) != nil || out.Flush() != nil {
 				return
 			}
 		}

@@ -15,18 +15,18 @@ import (
 
 // policyForm is the form for changing a group's policy. It previews the command before the user sends it.
 type policyForm struct {
-	url.Values // the form's fields
+	edits
 	queue
 	Will    queue  // the group after the change
 	Command string // the XQ.SET command; "" if nothing would change
 	Wrong   string // why the command cannot be sent
 }
 
-func (r *request) policyForm(q queue) *policyForm {
-	f := &policyForm{Values: r.URL.Query(), queue: q}
-	if !f.Has("wait") {
-		f.Values = fieldsOf(q)
+func (r *request) policyForm(q queue, form url.Values) *policyForm {
+	if !form.Has("wait") {
+		form = fieldsOf(q)
 	}
+	f := &policyForm{edits: editsOf(q.fields(), form), queue: q}
 	words, err := f.settings()
 	if err != nil {
 		f.Wrong = "Invalid settings: " + err.Error()
@@ -122,9 +122,28 @@ func parseName(text string) display.Text {
 	return display.Text(text)
 }
 
-// setPolicy sends the command that the form previewed.
-func setPolicy(r *request, p subject) (string, error) {
-	words, err := split(r.PostFormValue("command"))
+// applyPolicy applies the edits in the policy form to the group's current settings.
+func applyPolicy(r *request, p subject) (string, error) {
+	if !r.PostForm.Has(shownField) {
+		return setPolicy(r, p, r.PostFormValue("command"), "")
+	}
+	g, err := r.group(p)
+	if err != nil {
+		return "", err
+	}
+	f := r.policyForm(queue{p, policyOf(g.Settings), g}, r.PostForm)
+	return setPolicy(r, p, f.Command, f.Wrong)
+}
+
+// setPolicy sends the command of a settings form, unless the form is wrong.
+func setPolicy(r *request, p subject, command, wrong string) (string, error) {
+	if wrong != "" {
+		return "", errors.New(wrong)
+	}
+	if command == "" {
+		return "Nothing to change: these are the current settings.", nil
+	}
+	words, err := split(command)
 	if err != nil || len(words) < 2 || words[0] != "XQ.SET" && words[0] != "XQ.ALTER" {
 		return "", errors.New("the form does not contain an XQ.SET or XQ.ALTER command")
 	}
@@ -135,5 +154,5 @@ func setPolicy(r *request, p subject) (string, error) {
 	if errcode.Is(err, errcode.CrossSlot) {
 		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(queueopts.DeadLetterName(words[1])))
 	}
-	return "Applied: " + r.PostFormValue("command"), err
+	return "Applied: " + command, err
 }

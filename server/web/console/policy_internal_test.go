@@ -70,7 +70,7 @@ func TestPolicyForm(t *testing.T) {
 		{"letters without a stream", "", fields("wait=1&times=3"), "!set both"},
 	} {
 		q := queue{subject{Stream: "a b"}, policyOf(settings(row.present)), nil}
-		f := &policyForm{Values: row.typed, queue: q}
+		f := &policyForm{edits: edits{Values: row.typed}, queue: q}
 		if row.typed == nil {
 			f.Values = fieldsOf(q)
 		}

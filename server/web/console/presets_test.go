@@ -22,7 +22,7 @@ func TestUserPresetsDoTheirJobs(t *testing.T) {
 		{"look", "XRANGE KEY - +; XQ.INFO KEY g; XQ.JOB KEY g 1-0", "XACK KEY g 1-0"},
 	} {
 		form := "/users?keys=orders:*&user=" + row.preset + "&may=" + row.preset
-		admin.Do(t, submatches(console.Source(form, nil), `name="command" value="([^"]+)"`)[0]+" >x")
+		admin.Do(t, submatches(console.Open(form, nil), `<code>(ACL SETUSER [^<]+)`)[0]+" >x")
 		console.Says(console.Open(form, nil), "These are the current permissions.", true)
 		c := nodetest.Dial(t, p)
 		c.Do(t, "AUTH "+row.preset+" x")

@@ -14,7 +14,7 @@ import (
 
 // retentionForm is the form for changing a stream's retention. It previews the command before the user sends it.
 type retentionForm struct {
-	url.Values // the form's fields
+	edits
 	subject
 	OnTopic bool
 	Asked   bool   // the user has submitted the form
@@ -25,11 +25,12 @@ type retentionForm struct {
 	Wrong   string // why the command cannot be sent
 }
 
-func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
-	f := &retentionForm{Values: r.URL.Query(), subject: p, OnTopic: s.Topic != nil, Asked: r.URL.Query().Has("entries")}
-	if !f.Asked {
-		f.Values = policyOf(s.Settings).fields()
+func (r *request) retentionForm(p subject, s *overview.Stream, form url.Values) *retentionForm {
+	current, asked := policyOf(s.Settings).fields(), form.Has("entries")
+	if !asked {
+		form = current
 	}
+	f := &retentionForm{edits: editsOf(current, form), subject: p, OnTopic: s.Topic != nil, Asked: asked}
 	words, err := settingsIn(queueopts.Stream, f.Values)
 	if err := cmp.Or(err, commands.CheckZeroLimits(nil, words), checkKeySettings(words)); err != nil {
 		f.Wrong = "Invalid settings: " + strings.TrimPrefix(err.Error(), "ERR ")
@@ -44,6 +45,19 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 		f.Command, f.Wrong = r.preview(replaceCommand(policyOf(s.Settings), words, p.Stream))
 	}
 	return f
+}
+
+// applyRetention applies the edits in the retention form to the stream's current settings.
+func applyRetention(r *request, p subject) (string, error) {
+	if !r.PostForm.Has(shownField) {
+		return setPolicy(r, p, r.PostFormValue("command"), "")
+	}
+	s, err := r.completeStream(p)
+	if err != nil {
+		return "", err
+	}
+	f := r.retentionForm(p, s, r.PostForm)
+	return setPolicy(r, p, f.Command, f.Wrong)
 }
 
 // checkKeySettings rejects a wrong combination of UNIQUEBY, COMPACTBY and their options.

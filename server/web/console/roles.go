@@ -15,7 +15,20 @@ var roles = []role{
 	{"work", "consume streams (read and acknowledge)", "-@all +@stream -@write +xreadgroup +xack +xnack +xclaim +xautoclaim +xq.ack +xq.nack +xq.touch " +
 		"+xgroup|create +xgroup|createconsumer +xgroup|delconsumer +@transaction +@connection -@dangerous"},
 	{"look", "read-only", "-@all +@read +@connection -@dangerous +info +pubsub +millrace|history +millrace|overview +millrace|streams"},
-	{"all", "full access, including users and nodes", "+@all"},
+	{fullAccess, "full access, including users and nodes", "+@all"},
+}
+
+// fullAccess is the role that also grants all keys and channels.
+const fullAccess = "all"
+
+// role returns the role that the user's rules match.
+func (u user) role() (role, bool) {
+	for _, r := range roles {
+		if string(u.Commands) == r.Rules {
+			return r, r.ID != fullAccess || (u.AllKeys() && u.Channels == "&*")
+		}
+	}
+	return role{}, false
 }
 
 // Label returns the role's description, capitalized for a list.
@@ -29,10 +42,8 @@ func (u user) May() string {
 	if u.Commands == "-@all" || u.Commands == "" {
 		return "none"
 	}
-	for _, r := range roles {
-		if string(u.Commands) == r.Rules {
-			return r.Says
-		}
+	if r, ok := u.role(); ok {
+		return r.Says
 	}
 	return ""
 }

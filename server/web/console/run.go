@@ -26,11 +26,8 @@ var errFull = errors.New("output limit reached")
 
 // run runs the command submitted from the terminal page. A request made by JavaScript gets the reply as streamed text. Otherwise the
 // response is the terminal page with the reply.
-func (c *Console) run(w http.ResponseWriter, r *http.Request) {
-	req := c.form(w, r)
-	if req == nil {
-		return
-	}
+func (c *Console) run(w http.ResponseWriter, req *request) {
+	r := req.Request
 	if wantsText(r) {
 		ctx, cancel := context.WithTimeout(r.Context(), runTimeout)
 		defer cancel()

@@ -20,15 +20,14 @@ type scheduleForm struct {
 	Warnings []string // about a rule that is valid, but misleading
 	Command  string   // the XQ.SCHEDULE command; "" if the form is incomplete
 	Wrong    string   // why the command cannot be sent
-	Back     string   // the URL of the form with its input
 }
 
 // scheduleForm returns nil if the user may not schedule entries.
-func (r *request) scheduleForm(p subject) *scheduleForm {
+func (r *request) scheduleForm(p subject, form url.Values) *scheduleForm {
 	if !r.may("XQ.SCHEDULE", p.Stream, "", "IN", 0, "*", "", "") {
 		return nil
 	}
-	f := &scheduleForm{Values: r.URL.Query(), subject: p, Asked: r.URL.Query().Has("cron"), Back: r.URL.RequestURI()}
+	f := &scheduleForm{Values: form, subject: p, Asked: form.Has("cron")}
 	if _, err := cron.Parse("@daily", r.zone.String()); err == nil && !f.Asked {
 		f.Set("tz", r.zone.String())
 	}
@@ -59,11 +58,20 @@ func (r *request) scheduleForm(p subject) *scheduleForm {
 	return f
 }
 
-// addSchedule sends the command that the form has previewed. After an error, the browser returns to the form.
+// addSchedule sends the command for the fields of the form.
 func addSchedule(r *request, p subject) (string, error) {
-	words, err := split(r.PostFormValue("command"))
-	if err != nil || len(words) < 4 || words[0] != "XQ.SCHEDULE" {
-		return "", errors.New("the form does not contain an XQ.SCHEDULE command")
+	f := r.scheduleForm(p, r.PostForm)
+	switch {
+	case f == nil:
+		return "", errors.New("you do not have permission to run XQ.SCHEDULE on " + p.Stream.String())
+	case f.Wrong != "":
+		return "", errors.New(f.Wrong)
+	case f.Command == "":
+		return "", errors.New("enter a name, a cron rule and at least one field")
+	}
+	words, err := split(f.Command)
+	if err != nil {
+		return "", err
 	}
 	name := display.Text(words[2]).String()
 	switch added, err := r.do(words[0], redisconn.Args(words[1:])...).Int(); {
@@ -72,6 +80,5 @@ func addSchedule(r *request, p subject) (string, error) {
 	case added == 0 && words[3] == "NX":
 		return "", errors.New(name + " is already scheduled: choose another name, or select Replace")
 	}
-	r.PostForm.Set("to", p.Link("/stream"))
 	return "Scheduled " + name + ".", nil
 }

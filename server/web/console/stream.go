@@ -72,13 +72,13 @@ func (s *streamPage) loadQueues(r *request, chosen display.Text) (err error) {
 		return err
 	}
 	s.MaySet = r.may("XQ.SET", s.subject.Stream, "GROUP", "")
-	s.Retain = r.retentionForm(s.subject, s.Stream)
+	s.Retain = r.retentionForm(s.subject, s.Stream, r.URL.Query())
 	for _, g := range s.Groups {
 		if g.Name == chosen && s.MaySet {
-			s.Form = r.policyForm(s.Queue(g))
+			s.Form = r.policyForm(s.Queue(g), r.URL.Query())
 		}
 	}
-	s.Cron = r.scheduleForm(s.subject)
+	s.Cron = r.scheduleForm(s.subject, r.URL.Query())
 	s.Schedule, err = r.schedule(s.subject, s.Stream)
 	return err
 }

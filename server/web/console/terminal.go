@@ -25,7 +25,7 @@ type commandResult struct {
 var terminalPage = &page{name: "terminal", nav: "/terminal", load: loadTerminal, static: true}
 
 func loadTerminal(r *request) (string, any, error) {
-	t := &terminal{Session: rand.Text(), Prompt: prompt{}.String()}
+	t := &terminal{Session: rand.Text(), Prompt: prompt{db: parsePrompt(r.draft.Get("prompt")).db}.String()}
 	user, err := r.do("ACL", "WHOAMI").Text()
 	if err == nil {
 		t.User = display.Text(user)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
@@ -18,14 +19,40 @@ type newPassword struct {
 
 var oncePage = &page{name: "once", nav: "/users"}
 
-// changeUser runs the command that the form previewed, and generates a new password if requested.
+// changeUser applies the edits in the form to the user's current rules, and generates a new password if requested.
 func changeUser(r *request) (string, error) {
-	words, err := split(r.PostFormValue("command"))
-	if err != nil || len(words) < 3 || words[0] != "ACL" || words[1] != "SETUSER" {
-		return "", errors.New("the form does not contain an ACL SETUSER command")
+	name := display.Text(r.URL.Query().Get("user"))
+	now, err := r.user(string(name))
+	switch creates := r.PostFormValue(shownField) == ""; {
+	case err != nil:
+		return "", err
+	case creates && now != nil:
+		return "", errors.New("user " + name.String() + " already exists")
+	case !creates && now == nil:
+		return "", errors.New("there is no user " + name.String())
+	case now != nil:
+		self, _ := r.do("ACL", "WHOAMI").Text() // without permission, the login has the name
+		now.IsYou = string(name) == cmp.Or(self, r.logins.user(r.Request))
 	}
-	name, password := display.Text(words[2]), ""
-	if r.PostFormValue("password") != "" {
+	f := newUserForm(r.PostForm, name, now)
+	switch {
+	case f.Wrong != "":
+		return "", errors.New(f.Wrong)
+	case f.Command == "":
+		return "Nothing to change: these are the current permissions.", nil
+	case f.LocksOut:
+		q := &question{"Remove your own permission to change users?", "Save and lock me out", "You are logged in as " + name.String() +
+			". Only another user with ACL SETUSER can undo this. If there is none, create one first."}
+		if err := q.ask(r); err != nil {
+			return "", err
+		}
+	}
+	words, err := split(f.Command)
+	if err != nil {
+		return "", err
+	}
+	password := ""
+	if f.Password {
 		password = rand.Text()
 		hash := sha256.Sum256([]byte(password))
 		words = append(words, "resetpass", "#"+hex.EncodeToString(hash[:]))
@@ -37,6 +64,18 @@ func changeUser(r *request) (string, error) {
 		return "", &outcome{message: "Saved user " + name.String() + " with a new password.", page: oncePage, title: "New password", data: newPassword{name, password}}
 	}
 	return "Saved user " + name.String() + ".", nil
+}
+
+// switchUser enables or disables a user.
+func switchUser(r *request) (string, error) {
+	name := display.Text(r.URL.Query().Get("user"))
+	if now, err := r.user(string(name)); err != nil || now == nil {
+		return "", cmp.Or(err, errors.New("there is no user "+name.String()))
+	}
+	if r.PostFormValue("on") != "" {
+		return "Enabled user " + name.String() + ".", r.do("ACL", "SETUSER", name, "on").Err()
+	}
+	return "Disabled user " + name.String() + ".", r.do("ACL", "SETUSER", name, "off").Err()
 }
 
 func deleteUser(r *request) (string, error) {

@@ -5,58 +5,90 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/clients/acl"
 	"github.com/millrace-io/millrace/internal/display"
 )
 
 // userForm is the form for creating or changing a user. It previews the command before running it. A new password is not part of the
 // preview: the node generates it when the command runs.
 type userForm struct {
-	url.Values // the form's fields
-	Name       display.Text
-	IsNew      bool
-	IsYou, On  bool
-	Clients    int
-	Password   bool   // generate a new password
-	Command    string // "" if nothing would change
-	Wrong      string // why there is no command
+	edits
+	Name      display.Text
+	IsNew     bool
+	IsYou, On bool
+	Clients   int
+	Selectors int
+	Password  bool   // generate a new password
+	LocksOut  bool   // the viewer could no longer change users
+	Command   string // "" if nothing would change
+	Wrong     string // why there is no command
 }
 
-func newUserForm(asked url.Values, name display.Text, users []user) *userForm {
-	f := &userForm{Values: asked, Name: name, IsNew: true, On: true}
-	var now user
-	if at := slices.IndexFunc(users, func(u user) bool { return u.Name == name }); at >= 0 {
-		now = users[at]
-		f.IsNew, f.IsYou, f.On, f.Clients = false, now.IsYou, now.On, 0
+// newUserForm returns the form for a user. now is nil if the user does not exist.
+func newUserForm(form url.Values, name display.Text, now *user) *userForm {
+	f := &userForm{Name: name, IsNew: now == nil, On: true}
+	current := url.Values{}
+	if now != nil {
+		current = fieldsOfUser(*now)
+		f.IsYou, f.On, f.Selectors = now.IsYou, now.On, now.More
 		if now.There != nil {
 			f.Clients = now.There.Clients
 		}
 	}
-	if !asked.Has("may") {
-		f.Values = url.Values{"may": {"write"}, "password": {"new"}}
-		if !f.IsNew {
-			f.Values = fieldsOfUser(now)
+	if !form.Has("may") {
+		f.edits = editsOf(current, current)
+		if f.IsNew {
+			f.Values = url.Values{"may": {"write"}, "password": {"new"}}
 		}
 		return f
 	}
-	f.Password = f.Get("password") != ""
-	commands, keys := f.commands(), f.keys()
-	if f.Wrong != "" {
-		return f
+	f.edits = editsOf(current, form)
+	if f.changes("may") || f.changes("rules") { // the two fields are one choice
+		f.Set("may", form.Get("may"))
+		f.Set("rules", form.Get("rules"))
 	}
-	rules := []string{"ACL", "SETUSER", string(name)}
+	f.Password = f.Get("password") != ""
+	if now == nil {
+		now = new(user)
+	}
+	rules := f.rules(now)
+	if f.Wrong == "" && (len(rules) > 0 || f.Password) {
+		f.Command = formatCommand(append([]string{"ACL", "SETUSER", string(name)}, rules...))
+	}
+	return f
+}
+
+// rules returns the rules of ACL SETUSER that make the edited fields true.
+func (f *userForm) rules(now *user) (rules []string) {
 	if f.IsNew {
 		rules = append(rules, "on")
 	}
-	if commands != string(now.Commands) {
-		rules = append(rules, strings.Fields(commands)...)
+	newRole := f.changes("may")
+	if commands := f.commands(); strings.Join(commands, " ") != string(now.Commands) {
+		rules = append(rules, commands...)
+		f.LocksOut = f.IsYou && !allowsSetUser(commands)
 	}
-	if keys != string(now.Keys) {
-		rules = append(append(rules, "resetkeys"), strings.Fields(keys)...)
+	if keys := f.keys(); (newRole || f.changes("keys")) && strings.Join(keys, " ") != string(now.Keys) {
+		rules = append(append(rules, "resetkeys"), keys...)
 	}
-	if len(rules) > 3 || f.Password {
-		f.Command = formatCommand(rules)
+	if channels := f.channels(); (newRole || f.changes("channels")) && strings.Join(channels, " ") != string(now.Channels) {
+		rules = append(append(rules, "resetchannels"), channels...)
 	}
-	return f
+	if f.changes("selectors") && now.More > 0 {
+		rules = append(rules, "clearselectors")
+	}
+	return rules
+}
+
+// allowsSetUser reports whether command rules allow ACL SETUSER. The last rule that covers it decides.
+func allowsSetUser(rules []string) bool {
+	covering := []string{"@all", "@admin", "@dangerous", "@slow", "acl", "acl|setuser"}
+	for _, rule := range slices.Backward(rules) {
+		if slices.Contains(covering, strings.ToLower(rule[1:])) {
+			return rule[0] == '+'
+		}
+	}
+	return false
 }
 
 // Roles returns the roles that the form offers.
@@ -64,39 +96,50 @@ func (f *userForm) Roles() []role { return roles }
 
 func fieldsOfUser(u user) url.Values {
 	f := url.Values{"may": {"rules"}, "rules": {string(u.Commands)}}
-	for _, r := range roles {
-		if string(u.Commands) == r.Rules {
-			f = url.Values{"may": {r.ID}}
-		}
+	if r, ok := u.role(); ok {
+		f = url.Values{"may": {r.ID}}
 	}
-	var keys []string
-	for _, k := range u.Patterns() {
-		keys = append(keys, string(k))
+	f.Set("keys", withoutPrefix(u.Keys, "~"))
+	f.Set("channels", withoutPrefix(u.Channels, "&"))
+	if u.More > 0 {
+		f.Set("selectors", "on")
 	}
-	f.Set("keys", strings.Join(keys, " "))
 	return f
 }
 
-// commands converts the form's fields to ACL command rules.
-func (f *userForm) commands() string {
+// withoutPrefix converts ACL rules to the patterns that the form shows.
+func withoutPrefix(rules display.Text, prefix string) string {
+	patterns := strings.Fields(string(rules))
+	for i, p := range patterns {
+		patterns[i] = strings.TrimPrefix(p, prefix)
+	}
+	return strings.Join(patterns, " ")
+}
+
+// commands converts the form's fields to ACL command rules, which replace all earlier ones.
+func (f *userForm) commands() []string {
 	for _, r := range roles {
 		if r.ID == f.Get("may") {
-			return r.Rules
+			return strings.Fields(r.Rules)
 		}
 	}
 	rules := strings.Fields(f.Get("rules"))
-	for _, r := range rules {
-		if r[0] != '+' && r[0] != '-' {
-			f.Wrong = "Each rule must start with + or -, such as +@stream or -xtrim. Do not enter passwords here: the node generates them."
-			f.Set("rules", "")
-			return ""
-		}
+	if slices.ContainsFunc(rules, func(r string) bool { return r[0] != '+' && r[0] != '-' }) {
+		f.Wrong = "Each rule must start with + or -, such as +@stream or -xtrim. Do not enter passwords here: the node generates them."
+		f.Set("rules", strings.Join(slices.DeleteFunc(rules, acl.IsPassword), " "))
+		return nil
 	}
-	return strings.Join(rules, " ")
+	if len(rules) == 0 || !strings.EqualFold(rules[0][1:], "@all") {
+		rules = slices.Insert(rules, 0, "-@all")
+	}
+	return rules
 }
 
 // keys converts the form's field to ACL key rules.
-func (f *userForm) keys() string {
+func (f *userForm) keys() []string {
+	if f.Get("may") == fullAccess {
+		return []string{"~*"}
+	}
 	keys := strings.Fields(f.Get("keys"))
 	for i, k := range keys {
 		if k[0] != '~' && k[0] != '%' {
@@ -106,7 +149,19 @@ func (f *userForm) keys() string {
 	if f.Get("may") == "write" {
 		keys = withDeadLetters(keys)
 	}
-	return strings.Join(keys, " ")
+	return keys
+}
+
+// channels converts the form's field to ACL channel rules.
+func (f *userForm) channels() []string {
+	if f.Get("may") == fullAccess {
+		return []string{"&*"}
+	}
+	channels := strings.Fields(f.Get("channels"))
+	for i, c := range channels {
+		channels[i] = "&" + strings.TrimPrefix(c, "&")
+	}
+	return channels
 }
 
 // withDeadLetters adds the rules for the usual names of dead-letter streams. Such a name begins with a
@@ -129,13 +184,4 @@ func withDeadLetters(rules []string) []string {
 		}
 	}
 	return rules
-}
-
-// Switch returns the command that disables or enables the user.
-func (f *userForm) Switch() string {
-	to := "on"
-	if f.On {
-		to = "off"
-	}
-	return formatCommand([]string{"ACL", "SETUSER", string(f.Name), to})
 }

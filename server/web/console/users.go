@@ -33,6 +33,7 @@ type user struct {
 	AnyPass  bool         // nopass: any password is accepted
 	Commands display.Text // command rules, as in ACL SETUSER
 	Keys     display.Text // key patterns, as in ACL SETUSER
+	Channels display.Text // channel patterns, as in ACL SETUSER
 	More     int          // number of selectors, which hold further rules for other keys
 }
 
@@ -64,7 +65,11 @@ func loadUsers(r *request) (string, any, error) {
 	}
 	slices.SortStableFunc(page.Users, func(a, b user) int { return cmp.Compare(asInt(b.On), asInt(a.On)) })
 	if name := strings.TrimSpace(r.URL.Query().Get("user")); name != "" && page.MayChange {
-		page.Form = newUserForm(r.URL.Query(), display.Text(name), page.Users)
+		var now *user
+		if at := slices.IndexFunc(page.Users, func(u user) bool { return string(u.Name) == name }); at >= 0 {
+			now = &page.Users[at]
+		}
+		page.Form = newUserForm(r.URL.Query(), display.Text(name), now)
 	}
 	page.Denials, err = r.denials(names)
 	if isNoPerm(err) {
@@ -97,7 +102,7 @@ func (r *request) user(name string) (*user, error) {
 	}
 	has := redisconn.FieldsOf(facts)
 	flags := has.Strings("flags")
-	u := &user{Name: display.Text(name), Commands: textOf(has["commands"]), Keys: textOf(has["keys"]), More: len(has.Slice("selectors"))}
+	u := &user{Name: display.Text(name), Commands: textOf(has["commands"]), Keys: textOf(has["keys"]), Channels: textOf(has["channels"]), More: len(has.Slice("selectors"))}
 	u.On, u.AnyPass = slices.Contains(flags, "on"), slices.Contains(flags, "nopass")
 	return u, nil
 }

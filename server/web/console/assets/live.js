@@ -1,5 +1,6 @@
 // Keeps the main part of the page live. The server renders it anew, and this takes over what has changed, so that what
 // the user types, has chosen or is about to press stays as it is.
+import "./forms.js";
 import { run, stop } from "./run.js";
 
 const main = document.querySelector("main[data-live]");
@@ -78,7 +79,7 @@ follow();
 let typing;
 main?.addEventListener("input", (event) => {
   const form = event.target.closest("form[data-asks]");
-  if (!form) return;
+  if (!form?.checkValidity()) return;
   clearTimeout(typing);
   typing = setTimeout(() => {
     const path = form.getAttribute("action").split("#")[0];
@@ -106,7 +107,9 @@ document.addEventListener("submit", (event) => {
   const output = form.parentElement.querySelector("output");
   output.setAttribute("data-keep", "");
   output.textContent = "";
-  run(form, output).then(() => { if (form.dataset.run === "anew") form.reset(); }); // a choice counts once
+  run(form, output).then(() => {
+    if (form.dataset.run === "anew" && !/^Failed: /m.test(output.textContent)) form.reset(); // a choice counts once
+  });
 });
 
 // "/" goes to the field that finds things, Escape leaves it.

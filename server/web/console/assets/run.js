@@ -1,6 +1,20 @@
 // Forms whose answer is text that comes bit by bit: the replies of commands.
 
+import { logInFirst } from "./forms.js";
+
 const running = new Map();
+
+// A second Enter neither stops a command nor repeats it. The terminal empties its field, so it needs no pause.
+const pause = 700; // milliseconds
+let entered = {};
+document.addEventListener("keydown", (event) => {
+  const form = event.target.form;
+  if (event.key !== "Enter" || !form) return;
+  const repeats = form.matches("[data-run]") && entered.form === form && event.timeStamp - entered.at < pause;
+  if (repeats || (running.has(form) && event.target.matches("input"))) event.preventDefault();
+  entered = { form, at: event.timeStamp };
+}, true);
+document.addEventListener("input", () => { entered = {}; });
 
 // stop ends what a form runs, and returns whether there was something.
 export function stop(form) {
@@ -17,10 +31,11 @@ export async function run(form, output) {
   const button = form.querySelector("button");
   const does = button.textContent;
   const late = setTimeout(() => { button.textContent = "Stop"; }, 300);
+  const body = new URLSearchParams(new FormData(form));
   let rest = "";
   try {
-    const answer = await fetch(form.action, { method: "POST", body: new URLSearchParams(new FormData(form)), headers: { Accept: "text/plain" }, signal: control.signal });
-    if (answer.status === 401) location.assign("/login?to=" + encodeURIComponent(location.pathname + location.search));
+    const answer = await fetch(form.action, { method: "POST", body, headers: { Accept: "text/plain" }, signal: control.signal });
+    if (answer.status === 401) logInFirst(form.action, body);
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
     for (let part = await reader.read(); !part.done; part = await reader.read()) {
       rest += part.value;
