@@ -60,7 +60,7 @@ func TestConsoleShowsWhatIsOnDisk(t *testing.T) {
 // With several partitions, SCAN may return more keys than its COUNT.
 func TestConsoleListsEveryKeyOfSeveralPartitions(t *testing.T) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"), servertest.InPartitions(4))
+	p := startNode(t)
 	const keys = 330
 	c, r := nodetest.Dial(t, p), p.Reader(t, "")
 	for i := range keys {
@@ -89,7 +89,7 @@ func TestConsoleListsEveryKeyOfSeveralPartitions(t *testing.T) {
 
 func TestConsoleFindsKeysInOtherDatabases(t *testing.T) {
 	t.Parallel()
-	p := nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"), servertest.InPartitions(4))
+	p := startNode(t)
 	c, r := nodetest.Dial(t, p), p.Reader(t, "")
 	c.Must(t, "SELECT 1")
 	c.Must(t, "SET elsewhere v")
