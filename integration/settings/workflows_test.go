@@ -258,7 +258,7 @@ func (f *flows) disturb() {
 	case n < 6 && entry != nil:
 		f.try("XGROUP SETID jobs g %s", oneOf(f.rng, "0", "$", entry.id))
 	case n < 7:
-		f.try(oneOf(f.rng, "XREADGROUP GROUP g a COUNT 1 NOACK STREAMS jobs >", "XGROUP DELCONSUMER jobs g a", "XAUTOCLAIM jobs g b 0 0", "XGROUP DESTROY jobs g"))
+		f.try("%s", oneOf(f.rng, "XREADGROUP GROUP g a COUNT 1 NOACK STREAMS jobs >", "XGROUP DELCONSUMER jobs g a", "XAUTOCLAIM jobs g b 0 0", "XGROUP DESTROY jobs g"))
 	case n < 9:
 		f.do("RENAME jobs {jobs}.moved")
 		f.do("RENAME {jobs}.moved jobs")
