@@ -31,7 +31,7 @@ type Stream struct {
 	Database    int
 	Name        string
 	Length      uint64
-	Added       uint64   // entries added in the last minute
+	Added       uint64   // entries added in the last minute; an estimate if some of them were removed
 	AddedEver   uint64   // entries added since the stream was created
 	Bytes       int64    // size of its entries
 	OnDisk      uint64   // entries that have been moved from memory to disk (cold entries)
@@ -206,6 +206,9 @@ type StreamOptions struct {
 	FixedLimits bool `json:"-"`
 	// LagSetting must differ if MayLag does, because results are cached.
 	LagSetting string `json:"-"`
+	// Growth records a stream's count of added entries, and returns its increase in the last elapsed ms,
+	// about a minute or less. It may be nil.
+	Growth func(name StreamName, addedEver uint64, now int64) (added uint64, elapsed int64) `json:"-"`
 }
 
 // StreamOrder is the sort order of streams. Names sort in ascending order, and everything else in descending order.

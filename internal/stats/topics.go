@@ -16,7 +16,7 @@ type Topic struct {
 	Defined     bool     // the definition was found
 	Unusable    bool     // the topic is being created or deleted
 	Found       []Shard  // in order of number
-	DeadLetters []string // the dead-letter topics of its groups
+	DeadLetters []string // the dead-letter topics of its groups, and itself if it holds dead letters
 }
 
 // Shard describes one shard of a topic.
@@ -87,6 +87,11 @@ func (s *Stream) AddPart(part *Stream) {
 func (s *Stream) addShards(o *Stream) {
 	s.Topic.Found = append(s.Topic.Found, o.Topic.Found...)
 	slices.SortFunc(s.Topic.Found, compareShards)
+	for _, name := range o.Topic.DeadLetters {
+		if !slices.Contains(s.Topic.DeadLetters, name) {
+			s.Topic.DeadLetters = append(slices.Clip(s.Topic.DeadLetters), name) // a cached part may share the array
+		}
+	}
 	s.Length += o.Length
 	s.Added += o.Added
 	s.AddedEver += o.AddedEver

@@ -71,7 +71,7 @@ type Collector struct {
 
 // New returns a Collector. The caller runs its Health.
 func New(o *Options) *Collector {
-	c := &Collector{o: o, Streams: &Streams{o}, overviews: overviews{mu: syncx.NewMutex()}}
+	c := &Collector{o: o, Streams: &Streams{o: o}, overviews: overviews{mu: syncx.NewMutex()}}
 	c.latest = &latestStats{set: o.Partitions, diskStall: o.Disk.StalledFor}
 	c.Health = &Health{o: o, latest: c.latest}
 	if o.RPC != nil {

@@ -159,10 +159,11 @@ func (c *Streams) CountEntries(db int, key []byte, start, end streams.ID) (count
 	return count, err
 }
 
-// complete adds the time and the allowed lag to the options of a query.
+// complete adds the time, the allowed lag and the rates to the options of a query.
 func (c *Streams) complete(o stats.StreamOptions) stats.StreamOptions {
 	lags := c.o.Live.Config().GroupMayLag
 	o.Now, o.MayLag, o.LagSetting = time.Now().UnixMilli(), lags.Of(), string(lags)
+	o.Growth = c.rates.Growth
 	return o
 }
 

@@ -12,7 +12,10 @@ import (
 )
 
 // Streams collects the statistics of streams and topics from all partitions, also on other nodes.
-type Streams struct{ o *Options }
+type Streams struct {
+	o     *Options
+	rates streamstats.Rates
+}
 
 // List returns the reply of MILLRACE STREAMS.
 func (c *Streams) List(o stats.StreamOptions) ([]byte, error) {

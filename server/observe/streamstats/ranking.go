@@ -67,7 +67,10 @@ func maxValueOf(o *stats.StreamOptions, s *streams.Idle) uint64 {
 		return trackingRank(s.EntriesAdded(), s.LastID(), o.Now)
 	}
 	recent := s.LastID().Ms >= uint64(max(o.Now-recentWindow, 0))
-	if o.By == stats.ByEntries || recent && (o.By == stats.ByNeed || o.By == stats.ByAdded) {
+	if recent && (o.By == stats.ByNeed || o.By == stats.ByAdded) {
+		return maxAdded(s.Len(), s.EntriesAdded())
+	}
+	if o.By == stats.ByEntries {
 		return s.Len()
 	}
 	return 0
@@ -78,9 +81,6 @@ func isWarned(g *groups.Group, now int64) bool {
 	fails := g.Tally().Redeliveries > 0 && repeated(g).Times > 0
 	return fails || now < g.TimesOutUntil() || g.Parked() > 0 || longRun(g, now).ID != ""
 }
-
-// recentWindow is how long an entry counts as recently added, in ms.
-const recentWindow = 60_000
 
 func (s chosenStream) rank() rank {
 	if s.late {
@@ -217,7 +217,7 @@ func (ts *topStreams) add(in *summarizer, k *keyspace.Key) {
 	}
 	s := chosenStream{view: in.view, db: in.db, key: k}
 	if ts.By != byTracking {
-		s.added = addedRecently(value, ts.Now)
+		s.added = addedRecently(&ts.StreamOptions, in.db, k.Name(), value)
 	}
 	s.value = valueOf(&ts.StreamOptions, value, s.added)
 	if ts.By == stats.ByNeed {
@@ -266,17 +266,6 @@ func isLate(o *stats.StreamOptions, s *keyspace.StreamValue, name string, g *gro
 		return true
 	}
 	return unserved(g, o.Now) > mayLag || g.DeliveredBefore(o.Now-max(mayLag.Milliseconds(), g.Policy().AckWait))
-}
-
-func addedRecently(s *keyspace.StreamValue, now int64) uint64 {
-	since := streams.ID{Ms: uint64(max(now-recentWindow, 0))}
-	switch {
-	case s.LastID().Less(since):
-		return 0
-	case since.Less(s.FirstID()):
-		return s.Len()
-	}
-	return countAfter(s, since)
 }
 
 // MergeStreams merges per-partition results into what List would return for all partitions. Each part must hold the first

@@ -6,12 +6,14 @@ import (
 	"math/bits"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -269,6 +271,21 @@ func age(ms, now int64) time.Duration {
 // maxDeadLetterStreams limits how many dead-letter streams are shown.
 const maxDeadLetterStreams = 100
 
+// holdsDeadLetters reports whether the newest entry of a stream is a dead letter, even if no group
+// sends any there now. If that entry is cold, the name decides, which saves a disk read.
+func holdsDeadLetters(k *keyspace.Key) bool {
+	if k.IdleStream() != nil || streamOf(k).AllPacked() {
+		return strings.HasSuffix(topic.NameOf(k.Name()), ".dead")
+	}
+	newest := streamOf(k).RevRange(streams.MinID, streams.MaxID)
+	if !newest.Next() {
+		return false
+	}
+	var buffer [32][]byte
+	fields := newest.AppendFields(buffer[:0])
+	return len(fields) >= 2 && string(fields[len(fields)-2]) == "dead-error"
+}
+
 // DeadLetters returns the non-empty dead-letter streams, most recently written first.
 func (vs Views) DeadLetters(o stats.StreamOptions) (all []stats.DeadLetterStream) {
 	for _, t := range vs.subtrees(&o) {
@@ -336,6 +353,9 @@ func Tracked(views Views, topics []stats.Stream, o stats.StreamOptions) (kept []
 	for _, stream := range chosen {
 		r := streamReporter{StreamOptions: o, groups: min(capacity, TrackedPerStream)}
 		f := r.stream(stream)
+		if o.Growth != nil && lostRecent(streamOf(stream.key), o.Now) {
+			o.Growth(f.FullName(), f.AddedEver, o.Now) // so that the first query about the stream finds a sample
+		}
 		capacity -= len(f.Shown)
 		kept = append(kept, f)
 		runtime.Gosched()
@@ -385,7 +405,7 @@ func maxLagOf(s *keyspace.StreamValue, now int64, longest time.Duration) time.Du
 	return max(longest, unreadBetween(s.Stream, slowest, now, longest, math.MaxInt64))
 }
 
-// Stream returns the statistics of one plain stream, or false if there is no such stream. It uses only o.Now and o.MayLag.
+// Stream returns the statistics of one plain stream, or false if there is no such stream. It uses only o.Now, o.MayLag and o.Growth.
 func (vs Views) Stream(db int, name []byte, o stats.StreamOptions) (f stats.Stream, ok bool) {
 	for _, v := range vs {
 		k := commands.Views{v}.Key(db, name)
@@ -397,7 +417,7 @@ func (vs Views) Stream(db int, name []byte, o stats.StreamOptions) (f stats.Stre
 			return f, false
 		}
 		r := streamReporter{o, maxShownSingleStream, maxShownSingleStream, maxShownSingleStream}
-		f = r.stream(chosenStream{view: v, db: db, key: k, added: addedRecently(s, o.Now)})
+		f = r.stream(chosenStream{view: v, db: db, key: k, added: addedRecently(&o, db, k.Name(), s)})
 		addRuleDetails(&f, s)
 		return f, true
 	}

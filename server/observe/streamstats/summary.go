@@ -70,8 +70,9 @@ type summary struct {
 	// No stream ranks before best, which is indexed like streamOrders. For ByBehind, the value is
 	// neverMs minus the start of the lag.
 	best [len(streamOrders)]rank
-	// targets names the dead-letter streams of the groups. They have the hash tags of their queues, so
-	// a subtree with whole slots resolves them to deadLetters: the newest non-empty ones.
+	// targets names the dead-letter streams of the groups, and the streams that hold dead letters. They
+	// have the hash tags of their queues, so a subtree with whole slots resolves them to deadLetters:
+	// the newest non-empty ones.
 	targets     []string
 	deadLetters []rank
 
@@ -256,14 +257,17 @@ func (z *summarizer) stream(k *keyspace.Key) summary {
 	} else {
 		s := streamOf(k)
 		b = entryBounds(&sum.valid, s.Len(), s.EntriesAdded(), s.LastID())
-		if b.added > 0 && timeOfID(s.LastPacked()) < z.Now-recentWindow {
-			b.added = addedRecently(s, z.Now)
+		if b.added > 0 && timeOfID(s.LastPacked()) < z.Now-recentWindow && !lostRecent(s, z.Now) {
+			b.added = addedRecently(z.StreamOptions, z.db, k.Name(), s)
 		}
 		z.addGroups(&sum, &b, s)
 		z.eachWarning(k, func(w stats.GroupWarning) { sum.warned = rank{1, string(w.Stream)} })
 		if s.InTopic() {
 			return sum
 		}
+	}
+	if holdsDeadLetters(k) {
+		sum.targets = append(sum.targets, k.Name())
 	}
 	sum.streams = 1
 	for i, value := range [len(streamOrders)]uint64{0, b.need | b.added, b.entries, b.added, b.lag, b.pending, b.behind, b.tracking} {
@@ -276,7 +280,7 @@ func entryBounds(valid *period, length, addedEver uint64, last streams.ID) strea
 	b := streamBounds{entries: length, tracking: trackingRank(addedEver, last, valid.from)}
 	valid.before(timeOfID(last) + trackedFor.Milliseconds())
 	if valid.before(timeOfID(last) + recentWindow + 1) {
-		b.added = length
+		b.added = maxAdded(length, addedEver)
 	}
 	return b
 }

@@ -105,3 +105,15 @@ func TestDeadLettersOfManyQueuesStayCurrent(t *testing.T) {
 		}
 	}
 }
+
+func TestDeadLettersOutliveTheirQueue(t *testing.T) {
+	for _, change := range []string{"XQ.SET Q GROUP g ACKWAIT 1000", "XGROUP DESTROY Q g", "DEL Q"} {
+		a := newApplier()
+		a.onQueue(1, strings.ReplaceAll(createQueue, ".dead", ".failed")+"; XADD Q 1 f v;"+readQueue+"; XNACK Q g FATAL IDS 1 1")
+		a.maintainFor(1000)
+		a.onQueue(1, change)
+		if got := (streamstats.Views{a.machine.View()}).DeadLetters(a.statsOptions()); len(got) != 1 {
+			t.Errorf("after %s: %d streams with dead letters, want 1", change, len(got))
+		}
+	}
+}

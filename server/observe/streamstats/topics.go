@@ -133,7 +133,7 @@ func topicPart(c chosenStream, o stats.StreamOptions, consumers int) stats.Strea
 	if s.Len() > 0 {
 		defer runtime.Gosched() // do not delay clients
 	}
-	c.added = addedRecently(s, o.Now)
+	c.added = addedRecently(&o, c.db, c.key.Name(), s)
 	r := streamReporter{o, s.NumGroups(), consumers * s.NumGroups(), consumers}
 	f := r.stream(c)
 	f.Name = topic.NameOf(f.Name)
@@ -144,6 +144,9 @@ func topicPart(c chosenStream, o stats.StreamOptions, consumers int) stats.Strea
 	shard := s.Shard()
 	f.Topic = &stats.Topic{ID: uint64(shard.ID), Shards: shard.Shards, Key: shard.Key}
 	f.Topic.Found = []stats.Shard{{Number: shard.Number, Length: f.Length, Added: f.Added}}
+	if holdsDeadLetters(c.key) {
+		f.Topic.DeadLetters = []string{f.Name}
+	}
 	for i := range f.Shown {
 		g := &f.Shown[i]
 		g.Rules.Owner, g.Rules.Epoch = "", 0 // each shard has its own
