@@ -15,9 +15,9 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/cmd/millrace/produce"
-	"github.com/millrace-io/millrace/cmd/millrace/records"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/server/xq/records"
 )
 
 func newProduce() *cobra.Command {

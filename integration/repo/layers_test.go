@@ -64,7 +64,7 @@ var restrictedImports = map[string][]string{
 	"go.opentelemetry.io/otel":                {"messaging/telemetry"},
 	"github.com/HdrHistogram/hdrhistogram-go": {"bench", "cmd/millrace/loadtest"},
 	"github.com/golang-jwt/jwt":               {"server/web/readtoken", "examples/answer"},
-	"github.com/tidwall/gjson":                {"cmd/millrace/records", "internal/jsonbytes"},
+	"github.com/tidwall/gjson":                {"server/xq/records", "internal/jsonbytes"},
 	"github.com/expr-lang/expr":               {"messaging/bridge/expression"},
 	"go.yaml.in/yaml":                         {"server/config", "messaging/bridge/routes"},
 	"github.com/spf13/viper":                  {"server/config"},

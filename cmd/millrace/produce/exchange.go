@@ -6,9 +6,9 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
-	"github.com/millrace-io/millrace/cmd/millrace/records"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/server/xq/records"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
-	"github.com/millrace-io/millrace/cmd/millrace/records"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/server/xq/records"
 )
 
 // maxChunks bounds the reads of input that are queued, and those that make up one batch.

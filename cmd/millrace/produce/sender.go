@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
-	"github.com/millrace-io/millrace/cmd/millrace/records"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/server/xq/records"
 )
 
 const (

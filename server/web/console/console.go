@@ -98,6 +98,7 @@ type request struct {
 	opened   *opened          // the displayed entry, kept across live updates; nil if the stream did not have it
 	jobState string           // the state whose jobs are listed, kept across live updates
 	days     dayCache         // history of the last day, cached across live updates
+	denied   []string         // the commands for which may has returned false
 	newest   *overview.Report // the overview report that was loaded last; nil if the page did not need one
 	draft    url.Values       // the input that the page restores, or nil
 	progress io.Writer        // receives an action's progress; nil if there is no reader
@@ -161,7 +162,11 @@ func (r *request) may(command ...any) bool {
 			args[i] = fmt.Append(nil, a)
 		}
 	}
-	return r.conn.May(args...)
+	permitted := r.conn.May(args...)
+	if !permitted {
+		r.denied = append(r.denied, commandName(command))
+	}
+	return permitted
 }
 
 // ClientName is the name of the console's connections in CLIENT LIST.
@@ -213,5 +218,5 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
 		http.Error(w, withoutCode(err), status)
 		return
 	}
-	c.render(w, r, status, errorPage, &view{Title: "Request failed", Said: popNotice(w, r), Data: withoutCode(err)})
+	c.render(w, r, status, errorPage, &view{Title: errorTitle(err), Said: popNotice(w, r), Data: withoutCode(err)})
 }

@@ -23,7 +23,7 @@ type deadLetter struct {
 type cause struct {
 	subject
 	Error  display.Text // the message of the error that the consumer reported, after mask
-	Reason display.Text // "deliveries" or "fatal"; set only if there is no Error
+	Reason display.Text // "deliveries", "fatal" or "expired"; set only if there is no Error
 }
 
 // deadLetterFields are the trailing fields of every dead letter.
@@ -44,8 +44,8 @@ func parseDeadLetter(database int, raw any) (l deadLetter, ok bool) {
 		values[i] = textOf(texts[own+2*i+1])
 	}
 	l = deadLetter{id, string(values[2]), values[7], cause{subject: subject{database, values[0], values[1]}, Error: mask(messageOf(values[7]))}}
-	if l.Error == "" {
-		l.Reason = values[6]
+	if l.Error == "" || values[6] == "expired" {
+		l.Error, l.Reason = "", values[6]
 	}
 	return l, true
 }
@@ -57,18 +57,23 @@ func (c cause) Says() string {
 		return c.Error.String()
 	case c.Reason == "fatal":
 		return "rejected by a consumer, with no error message"
+	case c.Reason == "expired":
+		return "expired before it was finished (EXPIRE)"
 	}
 	return "delivery limit reached"
 }
 
 // Says describes why this entry was dead-lettered, without masking.
 func (l deadLetter) Says() string {
-	return cmp.Or(abridge(messageOf(l.Reported), maxCause).String(), l.cause.Says())
+	if l.Reason != "" {
+		return l.cause.Says()
+	}
+	return abridge(messageOf(l.Reported), maxCause).String()
 }
 
 // Trace returns the whole error as a block, or "" if Says shows all of it.
 func (l deadLetter) Trace() string {
-	if l.Reported == abridge(messageOf(l.Reported), maxCause) {
+	if l.Reason == "" && l.Reported == abridge(messageOf(l.Reported), maxCause) {
 		return ""
 	}
 	return blockOf(abridge(l.Reported, 8*maxMasked))

@@ -26,6 +26,7 @@ type deadLettersPage struct {
 	Partly   bool            // the causes of older dead letters were not counted
 	Shown    []deadLetterRow // newest first
 	Opened   *openDeadLetter
+	Gone     bool      // the dead letter to open no longer exists
 	Text     string    // filter on the content of the dead letters
 	Only     *causeRow // the row of Causes whose dead letters are listed; nil to list all
 	More     string    // ID before which the next page starts; "" on the last page
@@ -176,7 +177,8 @@ func (page *deadLettersPage) open(r *request, key string) error {
 	}
 	found, err := r.do("XRANGE", in.Stream, id, id).Slice()
 	if err != nil || len(found) == 0 {
-		return err // already redriven or deleted
+		page.Gone = true
+		return err
 	}
 	if l, ok := deadLetterRowOf(in, found[0], r.now()); ok {
 		page.Opened = &openDeadLetter{l, r.may("XQ.REDRIVE", in.Stream, l.Stream, l.Group, "-", "+"), r.may("XDEL", in.Stream, id), page.With("open", "")}
@@ -229,17 +231,19 @@ func (page *deadLettersPage) IsOpen(s deadLetterRow) bool {
 func (s *search) each(r *request, p subject, take func(raw any) bool) error {
 	n := 0
 	for until := time.Now().Add(searchTimeout); s.Next != "" && n < maxShownEntries && time.Now().Before(until); {
-		count := s.pageSize
-		page, err := s.page(r, p, count).Slice()
-		if err != nil {
-			return err
+		page, filtered := s.filteredPage(r, p, maxShownEntries)
+		if !filtered {
+			var err error
+			if page, err = s.page(r, p, s.pageSize).Slice(); err != nil {
+				return err
+			}
+			s.advance(page, s.pageSize)
 		}
 		for _, raw := range page {
-			if n < maxShownEntries && s.matches(raw) && take(raw) {
+			if n < maxShownEntries && (filtered || s.matches(raw)) && take(raw) {
 				n++
 			}
 		}
-		s.advance(page, count)
 	}
 	return nil
 }

@@ -19,6 +19,8 @@ type jobPage struct {
 	Reports      []field       // the consumer, the progress and the result
 	Fields       []field       // empty if the job has no entry, dead letter or schedule
 	DeadLetter   string        // the URL of the dead letter, if known
+	Cause        string        // why the job was dead-lettered, if its error does not explain that
+	MissingFrom  display.Text  // the stream that lacks the dead letter, or ""
 	Dependencies *dependencies // nil unless the job waits for others
 
 	HasEntry, HasHistory bool
@@ -48,8 +50,8 @@ func loadJob(r *request) (string, any, error) {
 	page.MayRetry, page.MayCancel = r.mayRetry(p, j, settings.DeadLetters()), r.mayCancel(p, j)
 	page.Dependencies = dependenciesOf(p, j.Waits)
 	page.MayRunAnyway = j.Blocked() && r.may("XQ.RETRY", p.Stream, j.Waits.Group, "NAME", ref)
-	if j.DeadID != "" && settings.DeadLetters() != "" {
-		page.DeadLetter = subjectOf(p.Database, settings.DeadLetters(), "").Entry(j.DeadID)
+	if j.DeadID != "" && j.RedrivenAs == "" {
+		page.loadDeadLetter(r, subjectOf(p.Database, deadLettersOr(settings.DeadLetters(), p), ""))
 	}
 	if j.ID != "" || j.State == xqreply.JobScheduled {
 		full, err := r.withFields(p, settings.DeadLetters(), []xqreply.Job{j.Job}, nil)
@@ -59,6 +61,22 @@ func loadJob(r *request) (string, any, error) {
 		page.Fields, page.HasEntry, page.Failures = entryWith(full[0].Fields).Whole(), full[0].InStream, failuresOf(full[0].Failed, r.now())
 	}
 	return "Job " + j.Ref().Short() + " of " + p.Stream.Short(), page, nil
+}
+
+// loadDeadLetter looks up the job's dead letter, without which it cannot be retried.
+func (page *jobPage) loadDeadLetter(r *request, in subject) {
+	found, err := r.do("XRANGE", in.Stream, page.DeadID, page.DeadID).Slice()
+	if err != nil {
+		return // the user may have no access to that stream
+	}
+	if len(found) == 0 {
+		page.MissingFrom, page.MayRetry = in.Stream, false
+		return
+	}
+	page.DeadLetter = in.Entry(page.DeadID)
+	if l, ok := parseDeadLetter(in.Database, found[0]); ok && l.Reason != "" {
+		page.Cause = l.Says()
+	}
 }
 
 // failure is a failed attempt of a job.

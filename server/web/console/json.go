@@ -1,12 +1,16 @@
 package console
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/server/xq/records"
 )
 
 // maxJSON is the size of the largest value that is checked for being JSON.
@@ -66,4 +70,22 @@ func endOfString(value display.Text, start int) int {
 		}
 	}
 	return i
+}
+
+// parseJSONFields returns the alternating names and values of a JSON object, as millrace produce reads it.
+func parseJSONFields(text string) ([]string, error) {
+	var line bytes.Buffer
+	if err := json.Compact(&line, []byte(text)); err != nil {
+		return nil, fmt.Errorf("invalid JSON (%w): enter one JSON object, or one name=value per line", err)
+	}
+	if text[0] != '{' {
+		return nil, errors.New("enter one JSON object; millrace produce adds the elements of an array")
+	}
+	var fields []string
+	err := records.Read(&line, records.Options{Notify: func(string) {}}, func(r records.Record) { fields = r.Fields })
+	if bad, ok := errors.AsType[*records.BadRecord](err); ok {
+		cause, _, _ := strings.Cut(bad.Err.Error(), ": pass --") // the console has no flags
+		err = errors.New(cause)
+	}
+	return fields, err
 }

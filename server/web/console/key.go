@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/duration"
 	"github.com/millrace-io/millrace/server/web/loopback"
@@ -19,15 +19,15 @@ import (
 type keyPage struct {
 	key
 	pageURL
-	Indented string    // a string value as formatted JSON; "" if it is not JSON
-	Whole    bool      // a string value is shown in full
-	Columns  valueType // describes the rows, if the value is not a string
-	Rows     []row
-	Next     string // cursor for the next rows; "0" if there are no more
+	Truncated string    // describes how much of a string is shown; "" for all of it
+	Expanded  bool      // the user has asked for the whole string
+	Columns   valueType // describes the rows, if the value is not a string
+	Rows      []row
+	Next      string // cursor for the next rows; "0" if there are no more
 }
 
 // maxOfValue is the maximum number of bytes of a string on its page.
-const maxOfValue = 64 << 10
+const maxOfValue = 64_000
 
 // FieldsGo reports whether any field in the rows has its own expiration time.
 func (p *keyPage) FieldsGo() bool {
@@ -51,17 +51,39 @@ func loadKey(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	page := &keyPage{key: keys[0], pageURL: pageURL{r.URL}, Columns: valueTypes[kind]}
-	if page.Columns.rows != nil {
-		page.Rows, page.Next, err = page.Columns.rows(r, p, cmp.Or(r.URL.Query().Get("after"), "0"))
-		return p.Stream.String(), page, err
+	q := r.URL.Query()
+	if page.Columns.rows == nil {
+		page.Expanded = q.Has("whole")
+		return p.Stream.String(), page, page.loadString(r)
 	}
-	value, err := r.do("GETRANGE", p.Stream, 0, maxOfValue).Text()
-	page.Whole = len(value) <= maxOfValue
-	if isJSON(display.Text(value)) {
-		page.Indented = formatJSON(display.Text(value), "  ", 4*maxOfValue)
+	page.Rows, page.Next, err = page.Columns.rows(r, p, cmp.Or(q.Get("after"), "0"))
+	if i := slices.IndexFunc(page.Rows, func(one row) bool { return q.Has("whole") && one.ID() == q.Get("whole") }); i >= 0 {
+		page.Rows[i].Name.limit, page.Rows[i].Value.limit = maxOfWhole, maxOfWhole
 	}
-	page.Value = display.Text(clip.Text(value, maxOfValue)).String()
 	return p.Stream.String(), page, err
+}
+
+// loadString loads the value of a string, and formats it if it is JSON.
+func (p *keyPage) loadString(r *request) error {
+	limit := maxOfValue
+	if p.Expanded {
+		limit = maxOfWhole
+	}
+	text, err := r.do("GETRANGE", p.Stream, 0, limit).Text()
+	value := display.Text(text)
+	p.Value = cell{value, limit}.String()
+	switch {
+	case len(value) > limit:
+		p.Truncated = truncation(limit, p.length)
+	case isJSON(value):
+		if indented := formatJSON(value, "  ", 4*limit); !strings.HasSuffix(indented, "…") {
+			p.Value = indented
+		}
+	}
+	if strings.HasPrefix(p.Value, "\n") {
+		p.Value = "\n" + p.Value // HTML drops the first line break of a pre element
+	}
+	return err
 }
 
 // changeDeadline sets or removes the expiration time of a key.

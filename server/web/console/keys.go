@@ -33,6 +33,8 @@ type key struct {
 	Value, Length string // Value is the start of a string value
 	Deadline      string
 	Memory        int64
+
+	length int64
 }
 
 const (
@@ -197,7 +199,7 @@ func (r *request) describe(keys []key) error {
 	facts, err := r.pipeline(each*len(keys), func(i int) []any {
 		k := &keys[i/each]
 		return [...][]any{
-			{"GETRANGE", k.Stream, 0, maxPreview - 1}, {valueTypes[k.Type].length, k.Stream}, {"PTTL", k.Stream}, {"MEMORY", "USAGE", k.Stream},
+			{"GETRANGE", k.Stream, 0, maxPreview}, {valueTypes[k.Type].length, k.Stream}, {"PTTL", k.Stream}, {"MEMORY", "USAGE", k.Stream},
 		}[i%each]
 	})
 	if err != nil {
@@ -206,10 +208,10 @@ func (r *request) describe(keys []key) error {
 	for i := range keys {
 		k, of := &keys[i], facts[each*i:]
 		value, _ := of[0].Text() // the reply is an error for non-string keys
-		length, _ := of[1].Int64()
+		k.length, _ = of[1].Int64()
 		left, _ := of[2].Int64()
 		k.Memory, _ = of[3].Int64()
-		k.Value, k.Length, k.Deadline = display.Text(value).String(), valueTypes[k.Type].formatLength(length), deadline(left)
+		k.Value, k.Length, k.Deadline = abridge(display.Text(value), maxPreview).String(), valueTypes[k.Type].formatLength(k.length), deadline(left)
 	}
 	return nil
 }

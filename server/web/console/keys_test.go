@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -99,4 +100,26 @@ func TestConsoleFindsKeysInOtherDatabases(t *testing.T) {
 	c.Must(t, "SELECT 0")
 	c.Must(t, "XADD stream * f v")
 	r.Shows("/keys", "elsewhere")
+}
+
+func TestConsoleShowsValuesAsTheyAre(t *testing.T) {
+	c, r := emptyConsole(t)
+	long := strings.Repeat("x", 1497) + "end"
+	c.Must(t, "HSET hash f "+long)
+	c.Must(t, "RPUSH list "+long)
+	c.Must(t, "SET string "+strings.Repeat(long, 50)+"last")
+	showAll := regexp.MustCompile(`href="([^"#]*)[^"]*">Show all`)
+	for key, end := range map[string]string{"hash": "end<", "list": "end<", "string": "last<"} {
+		page := r.Open("/key?key="+key, nil)
+		r.Says(page, "…<", true)
+		if link := showAll.FindStringSubmatch(page); link == nil {
+			t.Errorf("%s has no link to the whole value", key)
+		} else {
+			r.Shows(link[1], end)
+		}
+	}
+	c.Must(t, "SET japanese "+strings.Repeat("語", 30))
+	r.Shows("/keys?text=japanese", strings.Repeat("語", 26)+"…<")
+	r.Open("/run", url.Values{"command": {`HSET lines f "a  b\n\tc\r"`}})
+	r.Shows("/key?key=lines", "<code>a  b\n\tc\\x0d</code>")
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 var errQuotes = errors.New("unbalanced quotes, or no space after a closing quote")
@@ -29,6 +31,34 @@ func split(line string) (args []string, err error) {
 		args = append(args, arg.String())
 	}
 	return args, nil
+}
+
+// commandLine is a line of the terminal's input.
+type commandLine struct {
+	text display.Text
+	args []string
+}
+
+// splitLines splits each line that is not blank. One invalid line rejects all, because the next may be the rest of its quoted text.
+func splitLines(input string) (lines []commandLine, _ error) {
+	all := strings.Split(strings.TrimSpace(input), "\n")
+	for i, text := range all {
+		switch args, err := split(text); {
+		case err != nil && len(all) > 1:
+			return nil, fmt.Errorf("line %d: %w; no line was run", i+1, err)
+		case err != nil:
+			return nil, err
+		case len(args) > 0:
+			lines = append(lines, commandLine{display.Text(strings.TrimSpace(text)), args})
+		}
+	}
+	return lines, nil
+}
+
+// firstLine returns the first line of the terminal's input that is not blank.
+func firstLine(input string) display.Text {
+	first, _, _ := strings.Cut(strings.TrimSpace(input), "\n")
+	return display.Text(strings.TrimSpace(first))
 }
 
 func isSpace(c byte) bool { return strings.IndexByte(" \t\r\n", c) >= 0 }

@@ -137,6 +137,9 @@ func restartNode(r *request) (string, error) {
 	id, addr := r.PostFormValue("id"), r.PostFormValue("addr")
 	message := "Restarting " + addr + ". It takes a snapshot first, to speed up its startup."
 	if id == "" {
+		if err := r.confirmDowntime(addr); err != nil {
+			return "", err
+		}
 		err := r.do("MILLRACE", "RESTART").Err()
 		if err == nil {
 			err = &outcome{message: message, page: awayPage, title: "Restarting", data: message, back: "/nodes"}
@@ -145,6 +148,16 @@ func restartNode(r *request) (string, error) {
 	}
 	err := r.do("MILLRACE", "RESTART", id).Err()
 	return message, err
+}
+
+// confirmDowntime asks before the restart of a standalone node.
+func (r *request) confirmDowntime(addr string) error {
+	report, err := r.report()
+	if err != nil || !report.Standalone {
+		return err
+	}
+	const note = "This is a standalone node: all clients are disconnected, and cannot read or write until it has started again."
+	return (&question{Text: "Restart " + addr + "?", Button: "Restart node", Note: note}).ask(r)
 }
 
 var awayPage = &page{name: "away", nav: "/nodes"}

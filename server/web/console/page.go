@@ -10,10 +10,12 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -69,9 +71,10 @@ type view struct {
 	Now     time.Time // in the viewer's time zone; set for pages that have a loader
 	Data    any
 
-	may   func(command ...any) bool
-	menu  menu
-	draft url.Values // the input to restore, or nil
+	may    func(command ...any) bool
+	menu   menu
+	draft  url.Values // the input to restore, or nil
+	denied []string   // the commands for which the loader or the template has hidden something
 }
 
 // menu holds the server state that the navigation shows.
@@ -92,7 +95,43 @@ func (r *request) menu() menu {
 }
 
 // May reports whether the user may run a command, which must include all its arguments. Pages hide the buttons for other commands.
-func (v *view) May(command ...any) bool { return v.may != nil && v.may(command...) }
+func (v *view) May(command ...any) bool {
+	if !v.permits(command...) {
+		v.denied = append(v.denied, commandName(command))
+		return false
+	}
+	return true
+}
+
+// permits is like May, but does not add the command to Denied.
+func (v *view) permits(command ...any) bool { return v.may != nil && v.may(command...) }
+
+// Denied lists the commands whose buttons the page has hidden so far, or returns "".
+func (v *view) Denied() string {
+	const maxNamed = 4
+	var names []string
+	for _, name := range v.denied {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed-1], fmt.Sprint(len(names)-maxNamed+1, " other commands"))
+	}
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
+}
+
+// commandName returns the name of a command, with its subcommand.
+func commandName(command []any) string {
+	name := fmt.Sprint(command[0])
+	if len(command) > 1 && slices.Contains([]string{"ACL", "CLIENT", "MILLRACE", "XGROUP"}, name) {
+		return name + " " + fmt.Sprint(command[1])
+	}
+	return name
+}
 
 // link is a navigation link.
 type link struct {
@@ -178,13 +217,14 @@ func (c *Console) show(p *page) http.Handler {
 		dropDraft(w, r)
 		c.render(w, r, http.StatusOK, p, &view{
 			Title: title, Said: popNotice(w, r), Live: !p.static, Now: req.now(), Data: data, may: req.may, menu: req.menu(), draft: req.draft,
+			denied: slices.Clip(req.denied),
 		})
 	})
 }
 
 // render writes a whole page.
 func (c *Console) render(w http.ResponseWriter, r *http.Request, status int, p *page, v *view) {
-	v.Nav = navigationAt(p.nav, v.menu, v.May)
+	v.Nav = navigationAt(p.nav, v.menu, v.permits)
 	if p != loginPage {
 		v.Visitor = c.logins.currentUser(r)
 	}
@@ -226,10 +266,15 @@ func (c *Console) follow(w http.ResponseWriter, r *request, p *page) {
 	lastSent := time.Now()
 	for !r.conn.IsStale() {
 		began := time.Now()
+		r.denied = nil
 		event, body := "main", new(bytes.Buffer)
 		title, data, err := p.load(r)
+		name := p.name
+		if isGone(err) { // the page returns if its subject does
+			name, title, data, err = errorPage.name, errorTitle(err), withoutCode(err), nil
+		}
 		if err == nil {
-			err = templates()[p.name].ExecuteTemplate(body, "content", &view{Title: title, Live: true, Now: r.now(), Data: data, may: r.may})
+			err = templates()[name].ExecuteTemplate(body, "content", &view{Title: title, Live: true, Now: r.now(), Data: data, denied: slices.Clip(r.denied), may: r.may})
 		}
 		if err != nil {
 			event, body = "trouble", bytes.NewBufferString(withoutCode(err))
@@ -255,6 +300,23 @@ func (c *Console) follow(w http.ResponseWriter, r *request, p *page) {
 		case <-tick.C:
 		}
 	}
+}
+
+// isGone reports whether a page's key or group does not exist, or its user has no access.
+func isGone(err error) bool {
+	refused, ok := errors.AsType[*loopback.Refused](err)
+	return (ok && refused.Status == http.StatusNotFound) || isNoPerm(err) || strings.HasPrefix(redisconn.ReplyOf(err), "WRONGTYPE ")
+}
+
+// errorTitle returns the heading of the page that shows an error.
+func errorTitle(err error) string {
+	switch {
+	case isNoPerm(err):
+		return "No permission"
+	case isGone(err):
+		return "Not found"
+	}
+	return "Request failed"
 }
 
 // writeEvent writes one server-sent event. Its first data line is the page's title.

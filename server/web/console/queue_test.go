@@ -25,7 +25,7 @@ func TestConsoleSetsWhatAGroupDoes(t *testing.T) {
 	r, guest := p.Reader(t, ""), p.Reader(t, "guest:x")
 	r.Says(r.Open(form, nil), offered, true)
 	guest.Says(guest.Open(form, nil), "Redelivery</i> <bdi>off", true)
-	guest.Says(guest.Open(form, nil), "XQ.SET", false)
+	guest.Says(guest.Open(form, nil), "XQ.SET payments", false)
 	guest.Says(guest.Open(path, nil), ">Edit<", false)
 
 	set := func(r *servertest.Reader, command string) string {

@@ -31,7 +31,7 @@ func (c *Console) run(w http.ResponseWriter, req *request) {
 	if wantsText(r) {
 		ctx, cancel := context.WithTimeout(r.Context(), runTimeout)
 		defer cancel()
-		if p := c.runLine(ctx, req, streamText(w)); r.PostForm.Has("session") {
+		if p := c.runLines(ctx, req, streamText(w)); r.PostForm.Has("session") {
 			_, _ = io.WriteString(w, p.String()) // fails if the client has disconnected
 		}
 		return
@@ -50,8 +50,8 @@ func (c *Console) run(w http.ResponseWriter, req *request) {
 		t.Session = id
 	}
 	r.PostForm.Set("session", t.Session)
-	t.Ran = &commandResult{Prompt: parsePrompt(r.PostFormValue("prompt")).String(), Command: display.Text(r.PostFormValue("command"))}
-	t.Prompt = c.runLine(ctx, req, &reply).String()
+	t.Ran = &commandResult{Prompt: parsePrompt(r.PostFormValue("prompt")).String(), Command: firstLine(r.PostFormValue("command"))}
+	t.Prompt = c.runLines(ctx, req, &reply).String()
 	t.Ran.Reply = reply.String()
 	c.render(w, r, http.StatusOK, terminalPage, &view{Title: title, Data: t, may: req.may, menu: req.menu()})
 }
@@ -77,14 +77,14 @@ func (f flushed) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// runLine runs the submitted command in its terminal's session, and prints the reply or the reason why there is none. It returns the
-// next prompt.
-func (c *Console) runLine(ctx context.Context, r *request, w io.Writer) prompt {
+// runLines runs the submitted commands, one per line, in their terminal's session. It prints each reply or the reason why there is
+// none, and echoes all commands but the first. It returns the next prompt.
+func (c *Console) runLines(ctx context.Context, r *request, w io.Writer) prompt {
 	out := &screen{out: bufio.NewWriter(w), remaining: maxPrinted}
 	defer out.out.Flush()
 	before := parsePrompt(r.PostFormValue("prompt"))
-	args, err := split(r.PostFormValue("command"))
-	if err != nil || len(args) == 0 {
+	lines, err := splitLines(r.PostFormValue("command"))
+	if err != nil || len(lines) == 0 {
 		_ = r.conn.Close() // it was opened only to check the login
 		if err != nil {
 			out.printLine("(error) " + err.Error())
@@ -102,12 +102,20 @@ func (c *Console) runLine(ctx context.Context, r *request, w io.Writer) prompt {
 		out.printLine("(error) " + err.Error())
 		return prompt{db: before.db}
 	}
-	if warning := secondsWarning(args); warning != "" {
-		out.printLine(warning)
-	}
-	if err = s.run(ctx, args, out); err != nil {
-		out.printLine(whyEnded(err, out))
-		return prompt{db: s.db}
+	for i, line := range lines {
+		if i > 0 && out.remaining > 0 {
+			out.printLine(s.prompt.String() + " " + line.text.String())
+		}
+		if warning := secondsWarning(line.args); warning != "" {
+			out.printLine(warning)
+		}
+		if err = s.run(ctx, line.args, out); err != nil {
+			out.printLine(whyEnded(err, out))
+			if left := len(lines) - i - 1; left > 0 {
+				out.printLine("(" + display.Count(left, "more line was", "more lines were") + " not run)")
+			}
+			return prompt{db: s.db}
+		}
 	}
 	if out.hidden > 0 {
 		out.printLine("... " + display.Count(out.hidden, "more line", "more lines"))

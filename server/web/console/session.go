@@ -66,7 +66,10 @@ func (s *session) replies(args []string) int {
 // run runs a command and prints its replies. On error, including cancellation of ctx, it closes the connection.
 func (s *session) run(ctx context.Context, args []string, out *screen) error {
 	stop := context.AfterFunc(ctx, func() { _ = s.wire.Close() }) // interrupts a blocked command
-	err := s.exchange(args, out)
+	err := ctx.Err()
+	if err == nil {
+		err = s.exchange(args, out)
+	}
 	if !stop() {
 		err = ctx.Err()
 	}

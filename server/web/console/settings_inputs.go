@@ -74,9 +74,28 @@ func settingsIn(table queueopts.Table, form url.Values) (all []display.Text, err
 				err = cmp.Or(err, invalid)
 				all = append(all, value)
 			}
+			if o.Token == "BACKOFF" && err == nil {
+				err = orderBackoff(&all[len(all)-2], &all[len(all)-1], o, filled)
+			}
 		}
 	}
 	return all, err
+}
+
+// orderBackoff adjusts the default of one backoff to the other, so that the first does not exceed the longest.
+func orderBackoff(first, longest *display.Text, o *queueopts.Option, filled func(queueopts.Value) bool) error {
+	firstMs, _ := strconv.ParseInt(string(*first), 10, 64) // parseInput has formatted both
+	longestMs, _ := strconv.ParseInt(string(*longest), 10, 64)
+	switch {
+	case firstMs <= longestMs:
+	case !filled(o.Values[1]):
+		*longest = *first
+	case !filled(o.Values[0]):
+		*first = *longest
+	default:
+		return errors.New("the initial backoff exceeds the max backoff: lower the first, or raise the second")
+	}
+	return nil
 }
 
 // parseInput converts what a user typed to the value of an XQ.SET option.

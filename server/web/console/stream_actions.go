@@ -35,7 +35,7 @@ func makeStream(r *request) (string, error) {
 	return made + ".", nil
 }
 
-// addEntry adds an entry from a form with one name=value field per line.
+// addEntry adds an entry from a form with one name=value field per line, or a JSON object.
 func addEntry(r *request, p subject) (string, error) {
 	fields, err := parseFieldLines(r.PostFormValue("fields"))
 	if err != nil {
@@ -45,8 +45,11 @@ func addEntry(r *request, p subject) (string, error) {
 	return "Added " + id + ".", err
 }
 
-// parseFieldLines returns the alternating names and values of an entry that has one name=value per line.
+// parseFieldLines returns the alternating names and values of an entry that has one name=value per line, or is a JSON object.
 func parseFieldLines(text string) (fields []string, err error) {
+	if start := strings.TrimSpace(text); strings.HasPrefix(start, "{") || strings.HasPrefix(start, "[") {
+		return parseJSONFields(start)
+	}
 	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, "\r\n")
 		if line == "" {

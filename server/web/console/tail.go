@@ -4,17 +4,19 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // maxOfMessage is the maximum number of bytes shown of a message.
 const maxOfMessage = 2000
 
-// tail streams the messages of all channels that match a pattern, one per line, until the client disconnects. It works without
-// JavaScript.
+// tail streams the messages of a channel, one per line, until the client disconnects. A name with * or ? is a pattern. It works
+// without JavaScript.
 func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 	req := c.form(w, r)
 	if req == nil {
@@ -29,8 +31,8 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	req.conn.Redis.SetTimeout(0)
 	defer context.AfterFunc(ctx, func() { _ = req.conn.Close() })() // interrupts the wait for a message
-	subscription := req.conn.Redis.Subscribe(ctx)
-	if err := subscription.PSubscribe(ctx, pattern); err != nil {
+	subscription, err := req.subscribe(ctx, pattern)
+	if err != nil {
 		c.fail(w, r, err)
 		return
 	}
@@ -57,4 +59,13 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 		remaining -= n
 	}
 	fmt.Fprintf(out, "(stopped: output limit of %s reached)\n", display.Bytes(maxPrinted))
+}
+
+// subscribe subscribes to a channel, or to a pattern if the name has * or ?.
+func (r *request) subscribe(ctx context.Context, name string) (redisconn.Subscription, error) {
+	if !strings.ContainsAny(name, "*?") {
+		return r.conn.Redis.Subscribe(ctx, name), nil
+	}
+	subscription := r.conn.Redis.Subscribe(ctx)
+	return subscription, subscription.PSubscribe(ctx, name)
 }

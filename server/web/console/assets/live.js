@@ -27,13 +27,24 @@ function follow() {
     takeOver(main, fresh.content);
     countChosen();
     main.classList.remove("stale");
+    showTrouble("");
   });
-  source.addEventListener("trouble", () => main.classList.add("stale"));
+  let cause = ""; // the server sends it just before it ends the stream
+  source.addEventListener("trouble", (event) => { cause = event.data.slice(event.data.indexOf("\n") + 1); });
   source.addEventListener("error", () => {
+    if (cause || main.classList.contains("stale")) showTrouble(cause || "The node is not responding.");
+    cause = "";
     main.classList.add("stale");
     // The browser gives up after an error status, such as a proxy's 502 while the node restarts.
     if (source.readyState === EventSource.CLOSED) reopening = setTimeout(follow, 5000);
   });
+}
+
+// showTrouble explains why the page is not updated.
+function showTrouble(cause) {
+  const notice = document.getElementById("trouble");
+  notice.hidden = !cause;
+  notice.textContent = cause && "This page is out of date. " + cause;
 }
 
 // takeOver makes the children of to like those of from. Elements with an id are recognised by it, others by their place.

@@ -22,6 +22,8 @@ export function stop(form) {
   return running.has(form);
 }
 
+export const isRunning = (form) => running.has(form);
+
 // run sends a form and writes the answer to output as it comes. Meanwhile the form's button says Stop. It returns what
 // stands behind the last whole line: the next prompt.
 export async function run(form, output) {

@@ -1,6 +1,6 @@
 // The terminal: replies stand below each other, arrows bring back earlier commands, Tab completes a name, and the manual
 // follows what is typed.
-import { run, stop } from "./run.js";
+import { isRunning, run, stop } from "./run.js";
 
 const form = document.getElementById("terminal");
 const input = form.elements.command;
@@ -19,7 +19,7 @@ form.addEventListener("submit", async (event) => {
   const prompt = document.createElement("span");
   prompt.className = "quiet";
   prompt.textContent = form.elements.prompt.value;
-  line.append(prompt, " " + command);
+  line.append(prompt, " " + command.split("\n")[0]); // the server echoes the other lines
   const output = document.createElement("output");
   screen.append(line, output);
   while (screen.children.length > 2 * mostShown) screen.firstChild.remove();
@@ -28,7 +28,7 @@ form.addEventListener("submit", async (event) => {
   const answer = run(form, output);
   input.value = "";
   help();
-  const follow = new MutationObserver(() => form.scrollIntoView({ block: "nearest" }));
+  const follow = new MutationObserver(() => form.parentElement.scrollIntoView({ block: "end" }));
   follow.observe(output, { childList: true });
   const next = await answer;
   follow.disconnect();
@@ -39,7 +39,11 @@ form.addEventListener("submit", async (event) => {
 });
 
 input.addEventListener("keydown", (event) => {
-  if (event.key === "ArrowUp" || event.key === "ArrowDown") {
+  const linesAhead = event.key === "ArrowUp" ? input.value.slice(0, input.selectionStart) : input.value.slice(input.selectionEnd);
+  if (event.key === "Enter" && !event.shiftKey && !event.isComposing) {
+    event.preventDefault();
+    if (!isRunning(form)) form.requestSubmit();
+  } else if ((event.key === "ArrowUp" || event.key === "ArrowDown") && !linesAhead.includes("\n")) {
     event.preventDefault();
     at = Math.min(Math.max(at + (event.key === "ArrowUp" ? -1 : 1), 0), typed.length);
     input.value = typed[at] ?? "";
@@ -52,6 +56,14 @@ input.addEventListener("keydown", (event) => {
   }
 });
 
+// Ctrl-C stops the command or clears the input, unless there is a selection to copy.
+document.addEventListener("keydown", (event) => {
+  const copies = String(getSelection()) !== "" || input.selectionStart !== input.selectionEnd;
+  if (event.key !== "c" || !event.ctrlKey || copies || stop(form) || event.target !== input) return;
+  input.value = "";
+  help();
+});
+
 function choose(name) {
   input.value = name + " ";
   input.focus();
@@ -60,6 +72,7 @@ function choose(name) {
 
 // help shows the commands that begin with what is typed, or the one that is typed with its arguments.
 function help() {
+  input.rows = Math.min(input.value.split("\n").length, 12);
   if (!manual) return;
   const text = input.value.trimStart().toUpperCase();
   manual.open = text !== "";

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/millrace-io/millrace/cmd/millrace/records"
 	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/server/xq/records"
 )
 
 // read returns the records as line:name|value, followed by the error.

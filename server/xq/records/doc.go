@@ -6,5 +6,5 @@
 //  2. A record is passed on before any later input is awaited, unless it has an unclosed quote.
 //  3. Memory is bounded by maxRecord, maxFields and maxLookahead.
 //
-// Imported by cmd/millrace and cmd/millrace/produce.
+// Imported by cmd/millrace, cmd/millrace/produce and the console.
 package records
