@@ -196,7 +196,10 @@ func needsLogin(err error) bool {
 }
 
 // fail responds with a user-facing error.
-func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
+func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) { c.failAs(w, r, err, nil) }
+
+// failAs is like fail, but the navigation has the pages that may permits.
+func (c *Console) failAs(w http.ResponseWriter, r *http.Request, err error, may func(command ...any) bool) {
 	status := http.StatusBadGateway
 	var refused *loopback.Refused
 	switch {
@@ -218,5 +221,5 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
 		http.Error(w, withoutCode(err), status)
 		return
 	}
-	c.render(w, r, status, errorPage, &view{Title: errorTitle(err), Said: popNotice(w, r), Data: withoutCode(err)})
+	c.render(w, r, status, errorPage, &view{Title: errorTitle(err), Said: popNotice(w, r), Data: withoutCode(err), may: may})
 }

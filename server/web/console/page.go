@@ -127,7 +127,7 @@ func (v *view) Denied() string {
 // commandName returns the name of a command, with its subcommand.
 func commandName(command []any) string {
 	name := fmt.Sprint(command[0])
-	if len(command) > 1 && slices.Contains([]string{"ACL", "CLIENT", "MILLRACE", "XGROUP"}, name) {
+	if len(command) > 1 && slices.Contains([]string{"ACL", "CLIENT", "CONFIG", "MILLRACE", "XGROUP"}, name) {
 		return name + " " + fmt.Sprint(command[1])
 	}
 	return name
@@ -211,7 +211,7 @@ func (c *Console) show(p *page) http.Handler {
 			return
 		}
 		if err != nil {
-			c.fail(w, r, err)
+			c.failAs(w, r, err, req.may)
 			return
 		}
 		dropDraft(w, r)

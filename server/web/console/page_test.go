@@ -60,6 +60,11 @@ func TestLivePageReportsThatItsSubjectIsGone(t *testing.T) {
 	}
 }
 
+func TestErrorPageHasTheWholeNavigation(t *testing.T) {
+	_, r := emptyConsole(t)
+	r.Shows("/key?key=none", "<h1>Not found", `href="/groups"`, `href="/users"`)
+}
+
 func TestConsoleExplainsMissingButtons(t *testing.T) {
 	c, r := emptyConsole(t)
 	c.Must(t, "SET k v")
