@@ -24,6 +24,7 @@ func TestConsoleUsers(t *testing.T) {
 	b.Press("Preview command")
 	b.WaitForText("ACL SETUSER carol on -@all +@read")
 	b.WaitForText("Not applied yet.")
+	b.Shoot("user-form")
 	b.Press("Create carol")
 	b.WaitForText("New password for carol")
 	password := browser.Ask[string](b, `document.querySelector("main pre").textContent`)

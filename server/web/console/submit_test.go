@@ -148,6 +148,17 @@ func TestNewPasswordSurvivesAReload(t *testing.T) {
 	nodetest.Dial(t, p).Must(t, "AUTH "+password)
 }
 
+func TestRepeatedLoginHoldsOneSession(t *testing.T) {
+	p := startNode(t)
+	c, r := nodetest.Dial(t, p), p.Reader(t, "")
+	c.Must(t, "ACL SETUSER ann on >x ~* +@all")
+	login := openForm(t, r, "/login?to=/users", "/login").with("user", "ann", "password", "x")
+	login.send()
+	login.reader = p.Reader(t, "") // the browser has dropped the first response, with its cookie
+	r.Says(login.send(), "Logged in as ann", true)
+	r.Says(r.Open("/users", nil), "Logged in as ann", false)
+}
+
 func TestInputSurvivesRefusalsAndLogins(t *testing.T) {
 	p := startNode(t)
 	c, r := nodetest.Dial(t, p), p.Reader(t, "")

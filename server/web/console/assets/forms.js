@@ -20,7 +20,6 @@ document.addEventListener("submit", () => {
 // Live updates reset a field unless it has been edited, so restored input must count as edited.
 for (const field of document.querySelector("form[data-draft]")?.elements ?? []) {
   if (field.type === "checkbox" || field.type === "radio") field.checked = field.defaultChecked;
-  else if (field.options) field.dataset.keep = "";
   else if (field.matches("input:not([type=hidden]), textarea")) field.value = field.defaultValue;
 }
 

@@ -80,7 +80,9 @@ function update(to, from) {
   if (to.hasAttribute("data-keep")) return; // it holds what the user has asked for
   for (const { name } of [...to.attributes]) if (!from.hasAttribute(name) && name !== "open") to.removeAttribute(name);
   for (const { name, value } of from.attributes) if (to.getAttribute(name) !== value) to.setAttribute(name, value);
+  const chosen = to.options && to.value;
   takeOver(to, from);
+  if (chosen && [...to.options].some((option) => option.value === chosen)) to.value = chosen; // it may have moved
 }
 
 document.addEventListener("visibilitychange", follow);

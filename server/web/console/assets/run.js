@@ -4,14 +4,14 @@ import { logInFirst } from "./forms.js";
 
 const running = new Map();
 
-// A second Enter neither stops a command nor repeats it. The terminal empties its field, so it needs no pause.
+// A second Enter neither stops a command nor repeats it. Enter in a field clicks the form's button, with a detail of 0.
 const pause = 700; // milliseconds
 let entered = {};
-document.addEventListener("keydown", (event) => {
-  const form = event.target.form;
-  if (event.key !== "Enter" || !form) return;
+document.addEventListener("click", (event) => {
+  const form = event.target.closest("button")?.form;
+  if (!form || event.detail !== 0 || !event.isTrusted) return;
   const repeats = form.matches("[data-run]") && entered.form === form && event.timeStamp - entered.at < pause;
-  if (repeats || (running.has(form) && event.target.matches("input"))) event.preventDefault();
+  if (repeats || (running.has(form) && document.activeElement.matches("input"))) event.preventDefault();
   entered = { form, at: event.timeStamp };
 }, true);
 document.addEventListener("input", () => { entered = {}; });
