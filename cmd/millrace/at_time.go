@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/duration"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // parseTime parses the value of --at: a duration before now, a Unix time, an entry ID, or a time of day with an optional date and time
@@ -46,11 +47,10 @@ func parseTimeOrDay(text string, now time.Time) (at time.Time, span time.Duratio
 }
 
 func checkPast(at, now time.Time) error {
-	if !isFuture(at, now) {
-		return nil
+	if err := plan.CheckTime(at, now); err != nil {
+		return usageError{fmt.Errorf("--at %w", err)}
 	}
-	const layout = time.DateTime + " MST"
-	return usageError{fmt.Errorf("--at %s is in the future: the local time is %s", at.Format(layout), now.Format(layout))}
+	return nil
 }
 
 // parseDay returns the start and the length of a date with an optional time zone. span is 0 for any other text.
@@ -102,10 +102,6 @@ func parseFutureTime(text string, now time.Time) (time.Time, error) {
 	}
 	return time.Time{}, errors.New("is in the past: the local time is " + now.Format(time.DateTime+" MST"))
 }
-
-// isFuture reports whether a time is in the future, which usually indicates a wrong time zone. It allows for clock skew between
-// machines.
-func isFuture(at, now time.Time) bool { return at.After(now.Add(time.Minute)) }
 
 const oneDay = 24 * time.Hour
 
@@ -172,7 +168,7 @@ func parseClockTime(text string, now time.Time) (at time.Time, span time.Duratio
 			return at, 0
 		}
 		at = t
-		if !isFuture(at, now) {
+		if plan.CheckTime(at, now) == nil {
 			break
 		}
 	}

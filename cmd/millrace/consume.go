@@ -65,7 +65,7 @@ func newConsume() *cobra.Command {
 		}
 		return c.connected(func(s *client.Session) error {
 			c.outlastOutages(s)
-			a := admin.Admin{Session: s, Confirm: c.confirm}
+			a := admin.Admin{Session: s, Confirm: c.confirm, Caution: c.caution}
 			if err := a.Join(c.Context(), o.Stream, o.Group, change, ackWait); err != nil {
 				return err
 			}

@@ -39,7 +39,7 @@ func newGroupCreate() *cobra.Command {
 	var from streams.ID
 	c.own.Flags.Var(positionFlag(&from, 0), "from", "first entry to deliver: start (the default), end, a time or an ID")
 	settings := newSettingFlags(admin.GroupSettings)
-	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+	return c.asks().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		change, err := settings.parse()
 		if err != nil {
 			return nil, err

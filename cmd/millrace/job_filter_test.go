@@ -31,7 +31,7 @@ func TestJobCommandsWithAFilter(t *testing.T) {
 		{"", 64, "job retry q 6-1 --filter type=mail", "cannot be combined"},
 		{"", 64, "job cancel q 6-1 --filter type=mail", "cannot be combined"},
 		{"ACL SETUSER ann on nopass ~q +@all -xrange", 1, "job cancel q --filter type=mail --yes --user ann", "NOPERM"},
-		{"XREADGROUP GROUP g d COUNT 1 STREAMS q >", 64, "job cancel q --filter type=mail", "cancels 3 jobs for all groups, and any jobs that wait for them: pass --yes"},
+		{"XREADGROUP GROUP g d COUNT 1 STREAMS q >", 64, "job cancel q --filter type=mail", "cancels 3 jobs for all groups, and any jobs that wait for them without ALWAYS: pass --yes"},
 		{"", 0, "job cancel q --filter type=mail --yes", "Canceled 3 jobs."},
 		{"", 0, "job cancel q --filter type=mail", "Canceled 0 jobs."},
 		{"", 0, "job list q", "scheduled 2 waiting 1 running 4"},
@@ -41,6 +41,6 @@ func TestJobCommandsWithAFilter(t *testing.T) {
 func TestDeletingAGroupCountsTheJobsThatWouldRunAgain(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"XACK q g 1-1 2-1", 64, "group delete q g", "would then run up to 2 finished jobs again"},
-		{"XGROUP DELCONSUMER q g c", 64, "group delete q g", "undelivered entries: pass --yes"},
+		{"XGROUP DELCONSUMER q g c", 64, "group delete q g", "1 undelivered entry, and deletes the states and results of all finished jobs: pass --yes"},
 	})
 }

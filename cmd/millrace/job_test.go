@@ -182,6 +182,15 @@ func TestSettingsThatDeleteKeysAreExplained(t *testing.T) {
 	})
 }
 
+func TestLaterLossesAreConfirmedOnAnEmptyQueue(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XGROUP CREATE new g 0 MKSTREAM", 0, "group set new g --filter type=mial", "warning: this skips all later entries that do not match the filter type=mial"},
+		{"XQ.SET new MAXLEN 0 ACKED", 64, "group set new g --filter type=maul", "lets retention delete them unprocessed"},
+		{"XADD old 1 k v; XQ.SET old MAXLEN 0 ACKED", 64, "group create old g --from end", "lets retention delete up to 1 entry"},
+		{"", 0, "group set q g --unset history", "warning: this deletes the states and results"},
+	})
+}
+
 func TestEntryThatAPlainGroupHasReceivedIsNoJob(t *testing.T) {
 	const read = "XADD log 1-1 k v; XGROUP CREATE log plain 0; XREADGROUP GROUP plain c STREAMS log >"
 	playJobRows(t, []jobRow{

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -113,7 +114,11 @@ func redrives(t *testing.T, p *node.Server, stream string) {
 		{"POST groups/g/redrive", "", 400, "has no dead-letter stream"},
 		{"POST groups/other/redrive", "", 404, ""},
 		{setSettings, `{"settings": {"max_deliveries": 1}}`, 200, ""},
-		{"PUT groups/g/position", `{"after": "$"}`, 200, ""},
+		{"PUT groups/g/position", `{"after": "2099-01-01T00:00:00Z"}`, 400, "is in the future"},
+		{"PUT groups/g/position", `{"after": "18446744073709551615"}`, 400, "is in the future"},
+		{"PUT groups/late", `{"after": "2099-01-01T00:00:00Z"}`, 400, "is in the future"},
+		{"POST trim", `{"before": "2099-01-01T00:00:00Z"}`, 400, "is in the future"},
+		{"PUT groups/g/position", fmt.Sprintf(`{"after": "%d"}`, time.Now().UnixMilli()+30_000), 200, ""}, // skips no later entry
 		{"POST groups/g/redrive", `{"count": 1001}`, 400, "count is from 1 to 1000"},
 		{"POST batches", `{"entries": [{"fields": {"k": 1}}, {"fields": {"k": 1}}]}`, 200, ""},
 	})

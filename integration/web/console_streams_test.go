@@ -73,6 +73,7 @@ func TestConsoleGetsALateGroupGoing(t *testing.T) {
 	b.Press("Preview")
 	b.WaitForText("entries would be redelivered. Nothing has been changed yet.")
 	b.Press("Reset position")
+	b.PressFor("Redeliver", "entries")
 	b.WaitForText("Reset the position of ledger:")
 	b.WaitForText("entries will be redelivered.")
 
@@ -128,13 +129,13 @@ func TestConsoleAsksBeforeItDestroys(t *testing.T) {
 	b.Press("Skip 5 entries")
 	b.WaitForText("Skipped 5 entries.")
 	b.PressFor("Delete group", hostile)
-	b.WaitForText("with 0 pending entries?")
+	b.WaitForText("with 0 pending and 0 undelivered entries?")
 	b.Press("Delete group")
 	b.WaitForText("Deleted consumer group")
 	b.WaitForText("No consumer groups.")
 	b.Press("Trim or delete")
 	b.PressFor("Delete stream", hostile)
-	b.WaitForText("with 30 entries and 0 consumer groups?")
+	b.WaitForText("with 30 entries and 0 groups?")
 	b.Press("Go back")
 	b.WaitForText("No consumer groups.")
 	if n := node.MustDo(t, c, "XLEN", hostile); n != int64(30) {

@@ -39,6 +39,7 @@ type Stream struct {
 	LastOnDisk  uint64   // ID of the last cold entry
 	First, Last uint64   // IDs of its first and last entry, 0 when it is empty
 	Scheduled   int      // entries scheduled to be added later
+	Dependents  int      `json:",omitempty"` // those of them that wait for other jobs; 0 on a topic
 	Settings    []string // the stream's XQ.SET options
 	Level       uint32   `json:",omitzero"` // the feature level, which decides what those options do; 0 from older versions
 	Groups      int
@@ -167,6 +168,9 @@ type Queue struct {
 	Blocker  Blocker `json:"blocker,omitzero"`    // the oldest one
 
 	HoldsRetention bool `json:"holds_retention,omitempty"` // see GroupWarning.HeldLimit
+
+	Dependents  int `json:"dependents,omitempty"`   // scheduled jobs that wait for jobs of this group
+	BlockedJobs int `json:"blocked_jobs,omitempty"` // those of them that a failed job blocks
 }
 
 // LongRun is the job that has been running longest, if that is over an hour. The zero value means that there is none.

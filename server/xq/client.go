@@ -26,7 +26,8 @@ func On(ctx context.Context, conn *redisconn.Conn) Client {
 	return Client{Do: func(args ...any) *redis.Cmd { return conn.Do(ctx, args...) }}
 }
 
-func (c Client) once(args ...any) *redis.Cmd {
+// Change runs a command that must not be applied twice.
+func (c Client) Change(args ...any) *redis.Cmd {
 	if c.Once == nil {
 		return c.Do(args...)
 	}
@@ -92,5 +93,5 @@ func (c Client) Range(args ...any) (entries []any, next string, err error) {
 
 // Redrive runs XQ.REDRIVE for up to count dead letters. next is empty at the end of the range.
 func (c Client) Redrive(dead, stream, group, from, to string, count int) (moved int64, next string, err error) {
-	return xqreply.RedriveOf(c.once("XQ.REDRIVE", dead, stream, group, from, to, "COUNT", count))
+	return xqreply.RedriveOf(c.Change("XQ.REDRIVE", dead, stream, group, from, to, "COUNT", count))
 }

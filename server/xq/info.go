@@ -1,8 +1,17 @@
 package xq
 
 import (
+	"errors"
+	"fmt"
+
 	"github.com/millrace-io/millrace/internal/xqreply"
 )
+
+// ErrNoStream means that a stream does not exist.
+var ErrNoStream = errors.New("no such stream")
+
+// NoStream returns ErrNoStream with the stream's name.
+func NoStream(name string) error { return fmt.Errorf("%w: %q", ErrNoStream, name) }
 
 // Info describes a stream with all its groups.
 func (c Client) Info(stream string) (xqreply.Info, error) {

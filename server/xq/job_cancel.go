@@ -49,7 +49,7 @@ func (c Client) abort(stream string, ids []string) (aborted []string, _ error) {
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	replies, err := c.once(append([]any{"XQ.ABORT", stream}, redisconn.Args(ids)...)...).BoolSlice()
+	replies, err := c.Change(append([]any{"XQ.ABORT", stream}, redisconn.Args(ids)...)...).BoolSlice()
 	for i, ok := range replies {
 		if ok {
 			aborted = append(aborted, ids[i])
@@ -109,5 +109,5 @@ func (c Client) cancelEarly(stream, ref string, hasGroups bool) (bool, error) {
 	if aborted, err := c.abort(stream, []string{j.ID}); err != nil || aborted != nil || hasGroups {
 		return aborted != nil, err
 	}
-	return c.once("XDEL", stream, j.ID).Bool()
+	return c.Change("XDEL", stream, j.ID).Bool()
 }

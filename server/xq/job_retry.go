@@ -81,7 +81,7 @@ func (c Client) lastPending(q Queue) streams.ID {
 
 // Retry retries parked, retrying and returned jobs now, and reports for each whether it was in one of those states.
 func (c Client) Retry(stream, group string, ids ...string) ([]bool, error) {
-	return c.once(append([]any{"XQ.RETRY", stream, group}, redisconn.Args(ids)...)...).BoolSlice()
+	return c.Change(append([]any{"XQ.RETRY", stream, group}, redisconn.Args(ids)...)...).BoolSlice()
 }
 
 // RetryInOrder is like Retry for any number of jobs. It returns how many it has retried, also with an error.

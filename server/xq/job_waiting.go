@@ -36,7 +36,7 @@ func (c Client) RunBlocked(stream, name string, j xqreply.Job) (bool, error) {
 	if !j.Blocked() {
 		return false, nil
 	}
-	released, err := c.once("XQ.RETRY", stream, j.Waits.Group, "NAME", name).BoolSlice()
+	released, err := c.Change("XQ.RETRY", stream, j.Waits.Group, "NAME", name).BoolSlice()
 	return slices.Contains(released, true), err
 }
 
@@ -61,7 +61,7 @@ func (c Client) namesWhere(stream string, names []string, test func(xqreply.Job)
 // run it before they cancel any dependency, which would release the jobs with ALWAYS and cancel the rest.
 func (c Client) cancelWaiting(stream string, names []string) (canceled []string, _ error) {
 	for batch := range slices.Chunk(names, retryBatch) {
-		removed, err := c.once(append([]any{"XQ.CANCEL", stream}, redisconn.Args(batch)...)...).Int()
+		removed, err := c.Change(append([]any{"XQ.CANCEL", stream}, redisconn.Args(batch)...)...).Int()
 		if err != nil {
 			return canceled, err
 		}

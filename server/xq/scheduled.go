@@ -64,5 +64,5 @@ func (c Client) Scheduled(stream, due, after string, count int) ([]Scheduled, er
 
 // Cancel removes the scheduled entries with a name, and returns their number.
 func (c Client) Cancel(stream, name string) (int, error) {
-	return c.once("XQ.CANCEL", stream, name).Int()
+	return c.Change("XQ.CANCEL", stream, name).Int()
 }

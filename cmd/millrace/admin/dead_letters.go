@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/server/xq/plan"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -117,7 +118,7 @@ func (a *Admin) isDLQ(ctx context.Context, name string) (bool, error) {
 
 // origins returns where the dead letters are for a name, which is that of a queue or of a DLQ.
 func (a *Admin) origins(ctx context.Context, name, group string) (all []origin, _ error) {
-	s, err := a.describe(ctx, name)
+	s, err := a.planner(ctx).Describe(name)
 	if err != nil {
 		return nil, err
 	}
@@ -137,8 +138,8 @@ func (a *Admin) origins(ctx context.Context, name, group string) (all []origin, 
 	switch {
 	case all != nil:
 		return all, nil
-	case group != "" && findGroup(s, group) == nil:
-		return nil, noGroup(name, group)
+	case group != "" && s.Group(group) == nil:
+		return nil, plan.NoGroup(name, group)
 	case group == "":
 		if is, err := a.isDLQ(ctx, usual.dlq); !is {
 			return nil, err
@@ -188,7 +189,7 @@ func (a *Admin) queueOf(ctx context.Context, of origin) (string, error) {
 // Redrive returns dead letters to their group: those with the IDs, or all that exist now and pass a filter.
 func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.ID, only *filter.Filter) (Done, error) {
 	if group == "" { // origins would select all
-		return Done{}, noGroup(name, group)
+		return Done{}, plan.NoGroup(name, group)
 	}
 	all, err := a.origins(ctx, name, group)
 	if err != nil {

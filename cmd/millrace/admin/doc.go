@@ -5,7 +5,7 @@
 // Invariants:
 //
 //  1. Nothing deletes or skips entries before Admin.Confirm has accepted their number, unless the
-//     caller names each of them.
+//     caller names each of them. Package plan decides that number, and the commands.
 //  2. Only the settings that the caller names are changed.
 //  3. An error says what was changed before it.
 //

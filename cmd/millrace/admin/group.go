@@ -11,7 +11,6 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
-	"github.com/millrace-io/millrace/streams"
 )
 
 // Group describes a consumer group.
@@ -101,7 +100,11 @@ func (i GroupInfo) String() string {
 
 // GroupInfo describes one group.
 func (a *Admin) GroupInfo(ctx context.Context, stream, group string) (GroupInfo, error) {
-	g, position, err := a.locate(ctx, stream, group)
+	_, g, err := a.planner(ctx).DescribeGroup(stream, group)
+	if err != nil {
+		return GroupInfo{}, err
+	}
+	position, err := a.planner(ctx).LastDelivered(stream, group)
 	if err != nil {
 		return GroupInfo{}, err
 	}
@@ -112,21 +115,6 @@ func (a *Admin) GroupInfo(ctx context.Context, stream, group string) (GroupInfo,
 		info.Consumers = append(info.Consumers, Consumer{display.Text(f.Text("name")), int(f.Int("pending")), f.Int("idle")})
 	}
 	return info, err
-}
-
-// locate returns a group and its last-delivered ID.
-func (a *Admin) locate(ctx context.Context, stream, group string) (g *overview.Group, position streams.ID, err error) {
-	g, err = a.describeGroup(ctx, stream, group)
-	if err != nil {
-		return nil, position, err
-	}
-	all, err := a.Do(ctx, "XINFO", "GROUPS", stream).Slice()
-	for _, one := range all {
-		if f := redisconn.FieldsOf(one); f.Text("name") == group {
-			position = lastDelivered(f)
-		}
-	}
-	return g, position, err
 }
 
 // PendingList is the oldest pending entries of a group.

@@ -8,50 +8,44 @@ import (
 	"slices"
 	"time"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/server/xq/plan"
 	"github.com/millrace-io/millrace/streams"
 )
 
-// A position is the ID of the next entry to deliver. streams.MaxID stands for the end of the stream.
-
-// startAfter returns the last-delivered ID for a position. It is never beyond the last entry, because
-// the group would then skip future entries.
-func (a *Admin) startAfter(ctx context.Context, stream string, position streams.ID) (streams.ID, error) {
-	after, ok := position.Prev()
-	if !ok {
-		return streams.ID{}, nil
-	}
-	newest, err := a.Newest(ctx, stream)
-	if newest.Less(after) {
-		after = newest
-	}
-	return after, err
-}
-
-// CreateGroup creates a group, and its stream if necessary.
+// CreateGroup creates a group, and its stream if necessary. position is as in plan.Planner.Seek.
 func (a *Admin) CreateGroup(ctx context.Context, stream, group string, position streams.ID, settings Settings) (Done, error) {
-	invalid := a.checkNewGroup(ctx, stream, group, settings)
-	after, err := a.startAfter(ctx, stream, position)
-	if err := cmp.Or(invalid, err); err != nil {
+	if err := a.checkNewGroup(ctx, stream, group, settings); err != nil {
 		return Done{}, err
 	}
-	if err := a.Change(ctx, "XGROUP", "CREATE", stream, group, after, "MKSTREAM").Err(); err != nil {
+	if _, err := a.apply(a.planner(ctx).CreateGroup(stream, group, position, settings.Set)); err != nil {
 		return Done{}, err
 	}
-	if err := a.alterGroup(ctx, stream, group, settings, settings.Set); err != nil {
-		return Done{}, a.undoCreate(ctx, stream, group, err)
+	if err := a.setUpGroup(ctx, stream, group, settings); err != nil {
+		return Done{}, err
 	}
 	return done(0, "Created group %q.", group), nil
 }
 
+// setUpGroup applies the settings of a group that was just created, or deletes it again.
+func (a *Admin) setUpGroup(ctx context.Context, stream, group string, settings Settings) error {
+	next, err := settings.applyTo(stream, nil)
+	if err == nil {
+		err = explainDeadLetterKey(a.alter(ctx, settings, stream, "GROUP", group), stream, next)
+	}
+	if err != nil {
+		return a.undoCreate(ctx, stream, group, err)
+	}
+	return nil
+}
+
 // undoCreate deletes a new group whose settings were rejected. Unused, it would hold back ACKED retention.
 func (a *Admin) undoCreate(ctx context.Context, stream, group string, cause error) error {
-	g, err := a.describeQueue(ctx, stream, group)
+	g, err := a.planner(ctx).DescribeQueue(stream, group)
 	if err != nil || g.InAll > 0 || a.Do(ctx, "XGROUP", "DESTROY", stream, group).Err() != nil {
 		return fmt.Errorf("group %q was created without its settings (use millrace group set): %w", group, cause)
 	}
@@ -122,9 +116,9 @@ func riskOfPlainGroup(settings []string) string {
 // createOrSet applies the settings to a group, which it creates if necessary.
 func (a *Admin) createOrSet(ctx context.Context, stream, group string, settings Settings) (created bool, _ error) {
 	if !settings.IsEmpty() {
-		_, err := a.describeQueue(ctx, stream, group)
-		if errors.Is(err, client.ErrNoStream) || errors.Is(err, errNoGroup) {
-			err = a.checkNewGroup(ctx, stream, group, settings.clone())
+		_, err := a.planner(ctx).DescribeQueue(stream, group)
+		if errors.Is(err, xq.ErrNoStream) || errors.Is(err, plan.ErrNoGroup) {
+			err = a.approveNewGroup(ctx, stream, group, settings.clone())
 		}
 		if err != nil {
 			return false, err
@@ -133,7 +127,7 @@ func (a *Admin) createOrSet(ctx context.Context, stream, group string, settings 
 	err := a.Do(ctx, "XGROUP", "CREATE", stream, group, 0, "MKSTREAM").Err()
 	if errcode.Is(err, errcode.BusyGroup, errcode.NoPerm, errcode.OOM, errcode.Misconf) {
 		_, failed := a.SetGroup(ctx, stream, group, settings)
-		if errors.Is(failed, client.ErrNoStream) || errors.Is(failed, errNoGroup) {
+		if errors.Is(failed, xq.ErrNoStream) || errors.Is(failed, plan.ErrNoGroup) {
 			return false, fmt.Errorf("create group %q: %w", group, err)
 		}
 		return false, failed
@@ -143,11 +137,20 @@ func (a *Admin) createOrSet(ctx context.Context, stream, group string, settings 
 	}
 	// Killed workers leave their consumers behind. Redis lacks the setting, and the user may lack the right.
 	_ = a.sendChange(ctx, Settings{Set: []display.Text{"CONSUMERIDLE", "3600000"}}, stream, "GROUP", group)
-	unasked := Admin{Session: a.Session, Confirm: func(string) error { return nil }}
-	if _, err := unasked.SetGroup(ctx, stream, group, settings); err != nil {
-		return false, a.undoCreate(ctx, stream, group, err)
+	err = a.setUpGroup(ctx, stream, group, settings)
+	return err == nil, err
+}
+
+// approveNewGroup checks the settings of a worker's group, and shows the warnings about them.
+func (a *Admin) approveNewGroup(ctx context.Context, stream, group string, settings Settings) error {
+	if err := a.checkNewGroup(ctx, stream, group, settings); err != nil {
+		return err
 	}
-	return true, nil
+	p, err := a.planner(ctx).CreateGroup(stream, group, streams.ID{}, settings.Set)
+	if err != nil {
+		return err
+	}
+	return a.approve(p)
 }
 
 // SetGroup changes the settings of a group.
@@ -155,7 +158,7 @@ func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Set
 	if settings.IsEmpty() {
 		return Done{}, nil
 	}
-	g, err := a.describeQueue(ctx, stream, group)
+	g, err := a.planner(ctx).DescribeQueue(stream, group)
 	if err != nil {
 		return Done{}, err
 	}
@@ -163,68 +166,17 @@ func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Set
 	if err != nil {
 		return Done{}, err
 	}
-	for _, name := range []display.Text{"FILTER", "EXPIRE", "GROUPIDLE"} {
-		old, _ := queueopts.Get(g.Settings, name)
-		next, named := queueopts.Get(settings.Set, name)
-		if n := int(g.Lag) + g.Pending; named && n > 0 && !slices.Equal(old, next) {
-			if err := a.Confirm(fmt.Sprintf("%s can skip up to %s", flagOf(string(name)), countEntries(n))); err != nil {
-				return Done{}, err
-			}
-		}
+	if err := a.checkDeadLetterKey(ctx, settings); err != nil {
+		return Done{}, err
 	}
-	if _, stays := queueopts.Get(changed, "ACKWAIT"); g.IsQueue() && !stays {
-		if err := a.confirmLostJobs(ctx, stream, g); err != nil {
-			return Done{}, err
-		}
-	}
-	return done(0, "Changed group %q.", group), a.alterGroup(ctx, stream, group, settings, changed)
+	_, err = a.apply(a.planner(ctx).Settings(settings.command(stream, "GROUP", group)))
+	return done(0, "Changed group %q.", group), explainDeadLetterKey(withFlagNames(err), stream, changed)
 }
 
-// confirmLostJobs asks before a work queue becomes a plain group, whose entries retention does not keep.
-func (a *Admin) confirmLostJobs(ctx context.Context, stream string, g *overview.Group) error {
-	s, err := a.describe(ctx, stream)
-	if err != nil {
-		return err
-	}
-	if lost := s.LostJobs(g); lost != "" {
-		return a.Confirm("lets retention delete " + lost)
-	}
-	return nil
-}
-
-// Seek moves a group to a position. Pending entries stay pending.
+// Seek moves a group to a position, which is as in plan.Planner.Seek.
 func (a *Admin) Seek(ctx context.Context, stream, group string, position streams.ID) (Done, error) {
-	after, err := a.startAfter(ctx, stream, position)
-	if err != nil {
-		return Done{}, err
-	}
-	g, current, err := a.locate(ctx, stream, group)
-	if err != nil {
-		return Done{}, err
-	}
-	passed, passedErr := a.Count(ctx, between(stream, current, after))
-	ahead, aheadErr := a.Count(ctx, between(stream, after, streams.MaxID))
-	if err := cmp.Or(passedErr, aheadErr); err != nil {
-		return Done{}, err
-	}
-	// Shards and sub-queues deliver out of order, so one seek can both skip and replay.
-	skipped := min(passed, int(g.Lag))
-	replayed := max(ahead+skipped-int(g.Lag), 0)
-	effect := "delivers " + countEntries(replayed) + " again"
-	if skipped > 0 && replayed > 0 {
-		effect = fmt.Sprintf("skips up to %s, and delivers up to %d again", countEntries(skipped), replayed)
-	} else if skipped > 0 {
-		effect = "skips " + countEntries(skipped)
-	}
-	if g.Pending > 0 {
-		effect += ", and keeps " + display.Number(int64(g.Pending)) + " pending"
-	}
-	if skipped+replayed > 0 {
-		if err := a.Confirm(effect); err != nil {
-			return Done{}, err
-		}
-	}
-	return done(skipped+replayed, "Moved group %q, which %s.", group, effect), a.Change(ctx, "XGROUP", "SETID", stream, group, after).Err()
+	p, _, err := a.applyCurrent(ctx, func(c plan.Planner) (plan.Plan, error) { return c.Seek(stream, group, position) })
+	return done(p.Entries.N+p.Replayed.N, "Moved group %q, which %s.", group, cmp.Or(p.Effect, "delivers 0 entries again")), err
 }
 
 // Pause stops the deliveries of a group, for a time if it is not zero.
@@ -242,21 +194,7 @@ func (a *Admin) Resume(ctx context.Context, stream, group string) (Done, error) 
 
 // DeleteGroup deletes a group.
 func (a *Admin) DeleteGroup(ctx context.Context, stream, group string) (Done, error) {
-	s, err := a.describe(ctx, stream)
-	if err != nil {
-		return Done{}, err
-	}
-	g := findGroup(s, group)
-	if g == nil {
-		return Done{}, noGroup(stream, group)
-	}
-	contents := fmt.Sprintf("%s pending and %s undelivered entries", display.Number(int64(g.Pending)), display.Number(g.Lag))
-	effect := "deletes a group with " + contents
-	if reruns := s.Reruns(g); reruns != "" {
-		effect += "; its active consumers can create it again, and would then run " + reruns + " again"
-	}
-	if err := a.Confirm(effect); err != nil {
-		return Done{}, err
-	}
-	return done(g.Pending+int(g.Lag), "Deleted group %q with %s.", group, contents), a.Change(ctx, "XGROUP", "DESTROY", stream, group).Err()
+	p, err := a.planner(ctx).DeleteGroup(stream, group)
+	_, err = a.apply(p, err)
+	return done(p.Entries.N, "Deleted group %q with %s.", group, p.Contents), err
 }

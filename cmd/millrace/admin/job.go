@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/errtext"
@@ -103,7 +102,7 @@ func (a *Admin) chooseQueue(ctx context.Context, stream, group string) (string, 
 	queues, err := a.XQ(ctx).WorkQueues(stream)
 	switch {
 	case errcode.Is(err, errcode.NoSuchKey):
-		return "", client.NoStream(stream)
+		return "", xq.NoStream(stream)
 	case errcode.Is(err, errcode.NoPerm):
 		return "", fmt.Errorf("list the groups, because --group is not given: %w", err)
 	case err != nil:
@@ -210,18 +209,17 @@ func (a *Admin) awaitScheduled(ctx context.Context, r JobRef, j xqreply.Job, tim
 // CancelJobs cancels the unfinished ones among some jobs, given by their IDs or the names of their
 // schedules. It returns an error if there are others.
 func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (Done, error) {
-	refs = slices.Compact(slices.Sorted(slices.Values(refs)))
-	others, err := a.XQ(ctx).CancelJobs(stream, refs...)
-	count := display.Count(len(refs)-len(others), "job", "jobs")
+	r, err := a.planner(ctx).CancelJobs(stream, refs).Run() // naming the jobs confirms it
+	count, others := display.Count(r.Entries, "job", "jobs"), r.Left
 	switch {
-	case err != nil && len(others) == len(refs):
+	case err != nil && r.Entries == 0:
 		return Done{}, err
 	case err != nil:
 		return Done{}, fmt.Errorf("canceled %s, but not %s: %w", count, strings.Join(others, ", "), err)
 	case len(others) > 0:
 		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
 	}
-	return done(len(refs), "Canceled %s. %s", count, dependentsNote), nil
+	return done(r.Entries, "Canceled %s. %s", count, dependentsNote), nil
 }
 
 // CancelMatches cancels the unfinished jobs that pass a filter now, after a confirmation.
@@ -230,22 +228,23 @@ func (a *Admin) CancelMatches(ctx context.Context, stream, group string, only *f
 	if err != nil {
 		return Done{}, err
 	}
-	plan, err := a.XQ(ctx).PlanCancellation(xq.Queue{Stream: stream, Group: group}, only)
-	if err == nil && plan.Len() > 0 {
-		err = a.Confirm("cancels " + display.Count(plan.Len(), "job", "jobs") + " for all groups, and any jobs that wait for " + display.Plural(plan.Len(), "it", "them"))
+	p, err := a.planner(ctx).CancelMatches(xq.Queue{Stream: stream, Group: group}, "", only)
+	if err == nil {
+		err = a.approve(p)
 	}
 	if err != nil {
 		return Done{}, err
 	}
-	canceled, err := a.XQ(ctx).CancelPlanned(plan)
+	r, err := p.Run()
+	canceled := r.Entries
 	count := display.Count(canceled, "job", "jobs")
 	switch {
 	case err != nil:
 		return Done{}, fmt.Errorf("stopped after canceling %s: %w", count, err)
-	case plan.Len() == 0:
+	case p.Entries.N == 0:
 		return done(0, "Canceled 0 jobs."), nil
-	case canceled < plan.Len():
-		return done(canceled, "Canceled %s. Skipped %d that had finished or were replaced meanwhile. %s", count, plan.Len()-canceled, dependentsNote), nil
+	case canceled < p.Entries.N:
+		return done(canceled, "Canceled %s. Skipped %d that had finished or were replaced meanwhile. %s", count, p.Entries.N-canceled, dependentsNote), nil
 	}
 	return done(canceled, "Canceled %s. %s", count, dependentsNote), nil
 }

@@ -113,7 +113,7 @@ func (f *jobFinder) searchEntries(ctx context.Context) error {
 
 // searchDeadLetters continues beyond the limit, because a dead letter may explain a listed job.
 func (f *jobFinder) searchDeadLetters(ctx context.Context) error {
-	g, err := f.describeQueue(ctx, f.Stream, f.Group)
+	g, err := f.planner(ctx).DescribeQueue(f.Stream, f.Group)
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ func (a *Admin) Latest(ctx context.Context, name, value string) (Latest, error) 
 
 // compactedBy returns the field of a stream's COMPACTBY, or nil.
 func (a *Admin) compactedBy(ctx context.Context, name string) (*display.Text, error) {
-	s, err := a.describe(ctx, name)
+	s, err := a.planner(ctx).Describe(name)
 	if err != nil {
 		return nil, err
 	}

@@ -72,28 +72,32 @@ func (s *Settings) applyTo(stream string, old []display.Text) (next []display.Te
 }
 
 // alter sends a change for a stream, or with GROUP and its name for a group.
-func (a *Admin) alter(ctx context.Context, s Settings, target ...any) error {
+func (a *Admin) alter(ctx context.Context, s Settings, target ...string) error {
 	return withFlagNames(a.sendChange(ctx, s, target...))
 }
 
 // sendChange is like alter, but an error reply keeps the names of XQ.SET.
-func (a *Admin) sendChange(ctx context.Context, s Settings, target ...any) error {
+func (a *Admin) sendChange(ctx context.Context, s Settings, target ...string) error {
 	if s.IsEmpty() {
 		return nil
 	}
-	set := redisconn.Args(s.Set)
-	if s.PerShard {
-		set = append(set, "PERSHARD")
-	}
-	return a.XQ(ctx).Alter(target, set, redisconn.Args(s.Unset))
+	return a.Do(ctx, redisconn.Args(s.command(target...))...).Err()
 }
 
-// alterGroup sends a change for a group. next is its settings after the change.
-func (a *Admin) alterGroup(ctx context.Context, stream, group string, s Settings, next []display.Text) error {
-	if err := a.checkDeadLetterKey(ctx, s); err != nil {
-		return err
+// command returns the XQ.ALTER for a target, which is as in alter.
+func (s *Settings) command(target ...string) []string {
+	words := slices.Clone(s.Set)
+	if s.PerShard {
+		words = append(words, "PERSHARD")
 	}
-	return explainDeadLetterKey(a.alter(ctx, s, stream, "GROUP", group), stream, next)
+	if len(s.Unset) > 0 {
+		words = append(append(words, "UNSET"), s.Unset...)
+	}
+	command := append([]string{"XQ.ALTER"}, target...)
+	for _, word := range words {
+		command = append(command, string(word))
+	}
+	return command
 }
 
 func explainDeadLetterKey(err error, stream string, settings []display.Text) error {

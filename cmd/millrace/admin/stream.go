@@ -6,18 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
-	"time"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/stats"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/server/xq/plan"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -57,7 +55,7 @@ func (s Stream) String() string {
 
 // StreamInfo describes one stream.
 func (a *Admin) StreamInfo(ctx context.Context, name string) (Stream, error) {
-	s, err := a.describe(ctx, name)
+	s, err := a.planner(ctx).Describe(name)
 	if err != nil {
 		return Stream{}, err
 	}
@@ -116,7 +114,7 @@ func (a *Admin) ListStreams(ctx context.Context, pattern string, limit int) (Str
 	for _, name := range names {
 		s, err := a.StreamInfo(ctx, name)
 		switch {
-		case errors.Is(err, client.ErrNoStream), errcode.Is(err, errcode.NoPerm) && !errcode.Is(err, errcode.DeniedCommand):
+		case errors.Is(err, xq.ErrNoStream), errcode.Is(err, errcode.NoPerm) && !errcode.Is(err, errcode.DeniedCommand):
 		case err != nil:
 			return l, fmt.Errorf("stream %q: %w", name, err)
 		case len(l.Streams) == limit:
@@ -131,13 +129,13 @@ func (a *Admin) ListStreams(ctx context.Context, pattern string, limit int) (Str
 
 // CreateStream creates an empty stream, or a topic if it has shards or a key field.
 func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyField string, settings Settings) (Done, error) {
-	if _, err := a.describe(ctx, name); !errors.Is(err, client.ErrNoStream) {
+	if _, err := a.planner(ctx).Describe(name); !errors.Is(err, xq.ErrNoStream) {
 		return Done{}, cmp.Or(err, fmt.Errorf("stream %q already exists: change it with millrace stream set", name))
 	}
 	isTopic := shards != 0 || keyField != ""
 	err := a.checkNewStream(ctx, name, isTopic, keyField, settings)
-	if lost := overview.LostKeys(nil, settings.Set); err == nil && lost != "" {
-		err = a.Caution(lost)
+	if err == nil {
+		err = a.approve(a.planner(ctx).NewStream(settings.Set))
 	}
 	if err != nil {
 		return Done{}, err
@@ -171,7 +169,7 @@ func (a *Admin) createEmpty(ctx context.Context, name string) error {
 
 // SetStream changes the retention of a stream.
 func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (Done, error) {
-	s, err := a.describe(ctx, name)
+	s, err := a.planner(ctx).Describe(name)
 	if err != nil {
 		return Done{}, err
 	}
@@ -179,99 +177,30 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 	if err := cmp.Or(err, checkZeroLimits(s.Settings, next), settings.checkNeeds(next)); err != nil {
 		return Done{}, err
 	}
-	excess := s.Excess(next, overview.Measure{
-		CountBefore: func(at time.Time) (int, error) {
-			return a.countBefore(ctx, name, streams.ID{Ms: uint64(at.UnixMilli())})
-		},
-		Bytes: func() (int64, error) {
-			info, err := a.XQ(ctx).Info(name)
-			return info.Bytes, err
-		},
-		Newest: func(n int) ([][][]byte, error) { return a.XQ(ctx).NewestFields(name, n) },
-	})
-	switch lost := overview.LostKeys(s.Settings, next); {
-	case excess != "" && lost != "":
-		err = a.Confirm("deletes " + excess + ", and " + lost)
-	case excess != "":
-		err = a.Confirm("deletes " + excess)
-	case lost != "":
-		err = a.Caution(lost)
+	if !settings.IsEmpty() {
+		_, err = a.apply(a.planner(ctx).Settings(settings.command(name)))
 	}
-	if err != nil {
-		return Done{}, err
-	}
-	return done(0, "Changed stream %q.", name), a.alter(ctx, settings, name)
-}
-
-func (a *Admin) countBefore(ctx context.Context, name string, id streams.ID) (int, error) {
-	last, ok := id.Prev()
-	if !ok {
-		return 0, nil
-	}
-	return a.Count(ctx, client.Range{Stream: name, To: last})
+	return done(0, "Changed stream %q.", name), withFlagNames(err)
 }
 
 // TrimBefore deletes the entries before an ID that exist now.
 func (a *Admin) TrimBefore(ctx context.Context, name string, before streams.ID) (Done, error) {
-	last, lastErr := a.startAfter(ctx, name, before)
-	s, err := a.describe(ctx, name)
-	if err := cmp.Or(err, lastErr); err != nil {
-		return Done{}, err
-	}
-	before, _ = last.Next()
-	n, err := a.countBefore(ctx, name, before)
-	if err == nil {
-		err = a.confirmTrim(s, n)
-	}
-	if err != nil {
-		return Done{}, err
-	}
-	return a.trim(ctx, name, "MINID", before)
+	return trimmed(a.apply(a.planner(ctx).TrimBefore(name, before)))
 }
 
 // TrimTo keeps the newest entries of each shard, and as many more as were added during the prompt.
 func (a *Admin) TrimTo(ctx context.Context, name string, keep int) (Done, error) {
-	s, err := a.describe(ctx, name)
-	if err != nil {
-		return Done{}, err
-	}
-	confirmed := s.BeyondMaxLen(keep)
-	if err := a.confirmTrim(s, confirmed); err != nil || confirmed == 0 {
-		return done(0, "Deleted 0 entries."), err
-	}
-	s, err = a.describe(ctx, name)
-	if err != nil {
-		return Done{}, err
-	}
-	added := sort.Search(int(s.Length), func(n int) bool { return s.BeyondMaxLen(keep+n) <= confirmed })
-	return a.trim(ctx, name, "MAXLEN", keep+added)
+	_, r, err := a.applyCurrent(ctx, func(c plan.Planner) (plan.Plan, error) { return c.TrimTo(name, keep) })
+	return trimmed(r, err)
 }
 
-func (a *Admin) confirmTrim(s *overview.Stream, n int) error {
-	if n == 0 {
-		return nil
-	}
-	return a.Confirm(fmt.Sprintf("deletes %s of %s", display.Number(int64(n)), countEntries(int(s.Length))))
-}
-
-func (a *Admin) trim(ctx context.Context, name, by string, limit any) (Done, error) {
-	n, err := a.Change(ctx, "XTRIM", name, by, limit).Int()
-	return done(n, "Deleted %s.", countEntries(n)), err
+func trimmed(r plan.Result, err error) (Done, error) {
+	return done(r.Entries, "Deleted %s.", countEntries(r.Entries)), err
 }
 
 // DeleteStream deletes a stream with its groups and scheduled entries.
 func (a *Admin) DeleteStream(ctx context.Context, name string) (Done, error) {
-	s, err := a.describe(ctx, name)
-	if err != nil {
-		return Done{}, err
-	}
-	contents := countEntries(int(s.Length))
-	if s.Scheduled > 0 {
-		contents += ", " + display.Count(s.Scheduled, "scheduled entry", "scheduled entries")
-	}
-	contents += " and " + display.Count(s.InAll, "group", "groups")
-	if err := a.Confirm("deletes " + contents); err != nil {
-		return Done{}, err
-	}
-	return done(int(s.Length), "Deleted %q with %s.", name, contents), a.Change(ctx, "DEL", name).Err()
+	p, err := a.planner(ctx).DeleteStream(name)
+	_, err = a.apply(p, err)
+	return done(p.Entries.N, "Deleted %q with %s.", name, p.Contents), err
 }

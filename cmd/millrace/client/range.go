@@ -2,11 +2,8 @@ package client
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"iter"
 
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -94,24 +91,3 @@ func (s *Session) Newest(ctx context.Context, stream string) (id streams.ID, err
 	}
 	return id, nil
 }
-
-// Count returns the number of entries in a range.
-func (s *Session) Count(ctx context.Context, r Range) (int, error) {
-	n, err := s.XQ(ctx).Count(r.Stream, r.From.String(), r.To.String())
-	if !redisconn.IsReply(err) {
-		return n, err
-	}
-	for page, err := range s.Pages(ctx, r) {
-		if err != nil {
-			return 0, err
-		}
-		n += len(page)
-	}
-	return n, nil
-}
-
-// ErrNoStream means that a stream does not exist.
-var ErrNoStream = errors.New("no such stream")
-
-// NoStream returns ErrNoStream with the stream's name.
-func NoStream(name string) error { return fmt.Errorf("%w: %q", ErrNoStream, name) }

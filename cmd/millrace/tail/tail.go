@@ -49,7 +49,7 @@ func Run(ctx context.Context, s *client.Session, o Options, out io.Writer) (limi
 	}
 	if newest.IsZero() && s.Do(ctx, "EXISTS", o.Stream).Val() == int64(0) {
 		if !o.Follow {
-			return false, client.NoStream(o.Stream)
+			return false, xq.NoStream(o.Stream)
 		}
 		s.Server.Notify(fmt.Sprintf("Waiting for stream %q to be created.", o.Stream))
 	}

@@ -117,13 +117,11 @@ var checks = []check{
 			"They failed permanently. Retry or cancel them in the console or with millrace job, or set DEADLETTER to move them to a dead-letter queue.")
 	})},
 	{JobsBlocked, warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
-		return when(w.Blocked > 0, "has "+display.Count(w.Blocked, "job that is", "jobs that are")+" blocked by a failed dependency",
+		return when(w.Blocked > 0, DescribeBlocked(w.Blocked),
 			"List them in the console, or with "+scheduledJobsCommand(w)+". Retry or redrive the dependency, or retry a blocked job by its name to run it anyway, or cancel it.")
 	})},
 	{"retention-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
-		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs",
-			"The stream grows until they finish. Start or add workers, and retry parked jobs. REFUSE limits the backlog. "+
-				"EXPIRE with DEADLETTER moves old jobs to a dead-letter queue. If the group is abandoned, delete it.")
+		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs", HeldAdvice)
 	})},
 	{"stream-full", warning, (*Report).checkFullStreams},
 	{"retention-blocked", warning, (*Report).checkBlockedRetention},

@@ -202,6 +202,10 @@ func TestFindings(t *testing.T) {
 		{overview.Late, "will receive. No other consumer is reading.", func(r shop) { late(r); idleConsumer(r, 0, 19, 200); idleConsumer(r, 1, 7, 0) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
 		{overview.Late, "ann has been idle since 11:41. Its pending entries will be redelivered", func(r shop) { late(r).Settings = []display.Text{"ACKWAIT", "30000"}; idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
 		{"entry-fails", "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
+		{"entry-fails", "or cancel the job. An acknowledgment would count as its success.", func(r shop) {
+			g := &r.Streams[0].Groups[0]
+			g.Repeated, g.Times, g.Settings = "5-0", 12, []display.Text{"ACKWAIT", "30000"}
+		}, none},
 		{"jobs-time-out", "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
 		{"jobs-returned", "s / g has jobs that workers keep returning without an attempt, such as 1-0: no handler. If no worker", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Circling: "1-0", CirclingError: "no handler"}}

@@ -22,6 +22,7 @@ type Finding struct {
 	Silent   []display.Text `json:"silent,omitempty"` // consumers that hold entries but have stopped reading
 	Held     int            `json:"held,omitempty"`   // entries that the silent consumers hold
 	Entry    string         `json:"entry,omitempty"`  // ID of the entry on which consumers fail
+	IsJob    bool           `json:"is_job,omitempty"` // that entry is a job of a work queue
 }
 
 // Kind is the type of a finding.

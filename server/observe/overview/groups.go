@@ -32,6 +32,7 @@ func (r *Report) groupsWhere(matches func(*Group) bool) (all []streamGroup) {
 // subjectOf returns f as a finding about the group.
 func (g streamGroup) subjectOf(f Finding) Finding {
 	f.About, f.Database, f.Stream, f.Group = groupName(g.stream.Name, g.Name), g.stream.Database, g.stream.Name, g.Name
+	f.IsJob = f.Entry != "" && g.IsQueue()
 	return f
 }
 
@@ -61,28 +62,30 @@ func (g *Group) describeLongRun() string {
 	return "job " + g.LongRun.ID + " at " + g.LongRun.Consumer.Short() + " for " + display.Age(seconds(g.LongRun.Seconds))
 }
 
-// Reruns describes the finished jobs that would run again if a group were deleted, and its consumers
-// created it again. It returns "" if there are none, or no consumer is active.
-func (s *Stream) Reruns(g *Group) string {
-	active := len(g.Consumers) < g.InAll || slices.ContainsFunc(g.Consumers, func(c Consumer) bool { return !c.Away })
-	finished := int(s.Length) - int(g.Lag) - g.Pending
-	if !active || finished <= 0 {
-		return ""
-	}
-	return "up to " + display.Count(finished, "finished job", "finished jobs")
-}
-
 func (r *Report) checkFailingEntries() {
 	failing := r.groupsWhere(func(g *Group) bool { return g.Repeated != "" && !g.Rules.Paused })
 	slices.SortStableFunc(failing, func(a, b streamGroup) int { return cmp.Compare(b.Times, a.Times) })
 	for _, g := range failing {
+		remedy := "acknowledge it to stop its redelivery."
+		if g.IsQueue() {
+			remedy = "fix the handler, or cancel the job. An acknowledgment would count as its success."
+		}
 		r.add(g.subjectOf(Finding{
 			Entry: g.Repeated,
 			Says:  fmt.Sprintf("has delivered entry %s %d times without an acknowledgment", g.Repeated, g.Times),
-			More:  "Consumers may be failing on this entry. Inspect it, then acknowledge it to stop its redelivery.",
+			More:  "Consumers may be failing on this entry. Inspect it, then " + remedy,
 		}))
 	}
 }
+
+// DescribeBlocked describes a group that has blocked jobs.
+func DescribeBlocked(jobs int) string {
+	return "has " + display.Count(jobs, "job that is", "jobs that are") + " blocked by a failed dependency"
+}
+
+// HeldAdvice is for a group whose unfinished jobs hold its stream beyond a retention limit.
+const HeldAdvice = "The stream grows until they finish. Start or add workers, and retry parked jobs. REFUSE limits the backlog. " +
+	"EXPIRE with DEADLETTER moves old jobs to a dead-letter queue. If the group is abandoned, delete it."
 
 // TimeoutAdvice follows Group.Timeouts.
 const TimeoutAdvice = "They are redelivered, so a job can run on several workers at once. " +
@@ -164,7 +167,7 @@ func (g *Group) cause(now time.Time) string {
 		return "It has been running " + g.describeLongRun() + ". " + longRunAdvice
 	case g.Blocked:
 		return display.Count(g.Waiting+int(g.LagBlocked), "entry is waiting", "entries are waiting") + " for an earlier entry with the same ORDERBY value. More consumers will not help: " +
-			"acknowledge that entry, or fix what makes it fail."
+			"cancel that job, or fix what makes it fail."
 	case g.Rules.BlockedBy != "":
 		return g.Rules.Obstacle(now)
 	case !g.isBehind():

@@ -15,7 +15,7 @@ const LongCommand = 500 * time.Millisecond
 func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 	s := Stream{
 		Database: f.Database, Name: display.Text(f.Name), Length: f.Length, First: int64(f.First), Last: int64(f.Last), Added: f.Added,
-		Scheduled: f.Scheduled, Settings: display.Texts(f.Settings), OnDisk: OnDisk{f.OnDisk, f.BytesOnDisk, int64(f.LastOnDisk)},
+		Scheduled: f.Scheduled, Dependents: f.Dependents, Settings: display.Texts(f.Settings), OnDisk: OnDisk{f.OnDisk, f.BytesOnDisk, int64(f.LastOnDisk)},
 		InAll: f.Groups, Groups: make([]Group, len(f.Shown)), Topic: topicOf(f.Topic), Keys: f.Keys, Level: f.Level,
 	}
 	for i := range f.Shown {

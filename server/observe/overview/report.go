@@ -152,6 +152,8 @@ type Stream struct {
 	Topic     *Topic         `json:"topic,omitempty"` // nil for a plain stream
 	Keys      *stats.Keys    `json:"index,omitempty"` // nil without UNIQUEBY and COMPACTBY
 	Level     uint32         `json:"level,omitempty"` // see stats.Stream
+
+	Dependents int `json:"dependents,omitempty"` // the scheduled jobs that wait for others
 }
 
 // OnDisk describes a stream's cold entries, which have been moved from memory to disk.
@@ -159,6 +161,16 @@ type OnDisk struct {
 	Entries uint64 `json:"entries"`
 	Bytes   int64  `json:"bytes"` // before compression
 	Last    int64  `json:"last"`  // millisecond part of the last cold entry's ID
+}
+
+// Group returns the group with a name, or nil.
+func (s *Stream) Group(name string) *Group {
+	for i := range s.Groups {
+		if string(s.Groups[i].Name) == name {
+			return &s.Groups[i]
+		}
+	}
+	return nil
 }
 
 // Late reports whether one of the stream's groups is late.

@@ -74,7 +74,7 @@ func (r *streamReporter) stream(c chosenStream) stats.Stream {
 	s, _ := c.key.Stream()
 	f := stats.Stream{Database: c.db, Name: c.key.Name(), Length: s.Len(), Added: c.added, AddedEver: s.EntriesAdded(), Bytes: s.EntryBytes(), OnDisk: s.Packed().Entries, BytesOnDisk: s.Packed().Bytes, LastOnDisk: s.LastPacked().Ms,
 		First: s.FirstID().Ms, Groups: s.NumGroups(), Level: c.view.Level(),
-		Scheduled: s.NumScheduled(), Settings: commands.RetentionArgs(s.Retention())}
+		Scheduled: s.NumScheduled(), Dependents: s.Workflows().Len(), Settings: commands.RetentionArgs(s.Retention())}
 	if x := s.Index(); x != nil {
 		f.Keys = new(stats.Keys(x.Stats(s.Stream)))
 	}
@@ -112,6 +112,7 @@ func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name str
 		LagBlocked: min(int64(g.Blocked()), f.Lag), Blocked: isBlocked(s.Stream, g, f.Lag, r.Now),
 		Runnable: groups.Runnable(g, s.Stream, r.Now, f.Lag), LongRun: longRun(g, r.Now),
 		TimesOut: r.Now < g.TimesOutUntil(), Blocker: blockerStats(g, g.OldestBlocker()), HoldsRetention: heldLimit(c.view, s, g) != "",
+		Dependents: s.Workflows().Group(name).Jobs, BlockedJobs: s.Workflows().Group(name).Blocked,
 	}
 	f.Late, f.Rules = isLate(&r.StreamOptions, s, name, g), ruleStats(s, g, r.Now)
 	g.EachConsumer(func(id groups.ConsumerID) bool {

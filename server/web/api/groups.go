@@ -2,6 +2,9 @@ package api
 
 import (
 	"context"
+	"math"
+	"strconv"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"google.golang.org/grpc/codes"
@@ -9,6 +12,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // groups implements the Groups service. The calls that deliver entries are in consume.go.
@@ -17,8 +21,30 @@ type groups struct {
 	*API
 }
 
+// groupPosition is like readAfter for a group, which must not skip future entries.
+func groupPosition(text string) (string, error) {
+	text, err := pastPosition(text)
+	if err != nil {
+		return "", err
+	}
+	return readAfter(text)
+}
+
+// pastPosition rejects a time in the future. One that differs only by clock skew becomes the current time.
+func pastPosition(text string) (string, error) {
+	now := time.Now().UTC()
+	ms, isTime, err := timeOf(text)
+	if !isTime || ms <= uint64(now.UnixMilli()) {
+		return text, err
+	}
+	if err := plan.CheckTime(time.UnixMilli(int64(min(ms, math.MaxInt64>>8))).UTC(), now); err != nil {
+		return "", invalid(err.Error())
+	}
+	return strconv.FormatInt(now.UnixMilli(), 10), nil
+}
+
 func (g *groups) Create(ctx context.Context, r *millracev1.CreateGroupRequest) (*millracev1.CreateGroupResponse, error) {
-	after, err := readAfter(r.After)
+	after, err := groupPosition(r.After)
 	if err != nil {
 		return nil, err
 	}
@@ -27,7 +53,7 @@ func (g *groups) Create(ctx context.Context, r *millracev1.CreateGroupRequest) (
 }
 
 func (g *groups) SetPosition(ctx context.Context, r *millracev1.SetPositionRequest) (*millracev1.SetPositionResponse, error) {
-	after, err := readAfter(r.After)
+	after, err := groupPosition(r.After)
 	if err != nil {
 		return nil, err
 	}

@@ -83,6 +83,9 @@ func (s *streams) Trim(ctx context.Context, r *millracev1.TrimRequest) (*millrac
 	case r.MaxLength != nil && r.Before == "":
 		args = append(args, "MAXLEN", "=", *r.MaxLength)
 	case r.MaxLength == nil && r.Before != "":
+		if _, err := pastPosition(r.Before); err != nil {
+			return nil, err
+		}
 		before, err := rangeEnd(r.Before)
 		if err != nil {
 			return nil, err

@@ -5,9 +5,10 @@ import "net/http"
 // question is the error that an irreversible or costly action returns until the user has confirmed it. The confirmation page resubmits
 // the same form with the confirmation added.
 type question struct {
-	Text   string // describes what will happen, and to how many entries or keys
-	Button string
-	Note   string // the consequences
+	Text     string // describes what will happen, and to how many entries or keys
+	Button   string
+	Note     string // the consequences
+	Commands string // what runs after the confirmation, one per line; may be empty
 }
 
 func (q *question) Error() string { return q.Text }
@@ -18,7 +19,7 @@ const yes = "yes"
 
 // confirm returns nil if the user has confirmed the action, and a *question otherwise.
 func (r *request) confirm(text, button string) error {
-	return (&question{text, button, "This cannot be undone."}).ask(r)
+	return (&question{Text: text, Button: button, Note: "This cannot be undone."}).ask(r)
 }
 
 // ask returns nil if the user has confirmed the action, and q otherwise.

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // groupPage is the data of a consumer group's page.
@@ -56,6 +57,12 @@ func loadGroup(r *request) (string, any, error) {
 	if g.TimesOut && !g.Rules.Paused {
 		page.Warning = strings.TrimSpace(page.Warning + " This group " + g.Timeouts() + ". " + overview.TimeoutAdvice)
 	}
+	if g.BlockedJobs > 0 {
+		page.Warning = strings.TrimSpace(page.Warning + " This group " + overview.DescribeBlocked(g.BlockedJobs) + ". See the tab Scheduled.")
+	}
+	if g.HoldsRetention {
+		page.Warning = strings.TrimSpace(page.Warning + " This group holds its stream beyond a retention limit, because retention keeps unfinished jobs. " + overview.HeldAdvice)
+	}
 	_, _, page.Holds = g.Silence(time.Now())
 	page.Pace = r.lagTrend(g.Lag)
 	page.Day = r.groupDay(p, g)
@@ -65,9 +72,6 @@ func loadGroup(r *request) (string, any, error) {
 			return "", nil, err
 		}
 	}
-	if page.Jobs != nil && page.Jobs.HasScheduled {
-		page.warnOfBlockedJobs(r)
-	}
 	page.ListsPending = page.Jobs == nil || slices.ContainsFunc([]string{"pending", "of", "by", "after"}, q.Has)
 	if page.ListsPending {
 		if err := page.listPending(r, q.Get("after")); err != nil {
@@ -75,7 +79,7 @@ func loadGroup(r *request) (string, any, error) {
 		}
 	}
 	if at := q.Get("at"); at != "" {
-		page.Move, err = r.countMove(p, at)
+		page.Move, err = r.previewMove(p, at)
 	}
 	return p.Stream.String() + " / " + g.Name.String(), page, err
 }
@@ -165,47 +169,17 @@ func (page *groupPage) list(consumers []overview.Consumer) {
 // move previews the effect of setting a group's position.
 type move struct {
 	At    string // as typed by the user
-	Again int    // entries that would be redelivered
-	Skips int    // entries that would never be delivered
-	// Mixed means that Skips is an upper bound, and that entries may be redelivered too: each shard of a topic has its own position.
-	Mixed bool
+	Plan  plan.Plan
+	Wrong string // why the group cannot move there
 }
 
-// Skipped formats the number of entries that would be skipped.
-func (m *move) Skipped() string {
-	if m.Mixed {
-		return "up to " + display.Count(m.Skips, "entry", "entries")
-	}
-	return display.Count(m.Skips, "entry", "entries")
-}
-
-func (r *request) countMove(p subject, at string) (*move, error) {
-	to, err := parseTime(at, r.zone)
+func (r *request) previewMove(p subject, at string) (*move, error) {
+	position, err := r.position(at)
 	if err != nil {
-		return nil, err
+		return &move{At: at, Wrong: err.Error()}, nil
 	}
-	last, err := r.lastDelivered(p)
-	if err != nil {
-		return nil, err
-	}
-	m := &move{At: at}
-	if m.Again, err = r.xq().Count(string(p.Stream), idAt(to), last); err != nil {
-		return nil, err
-	}
-	m.Skips, err = r.xq().Count(string(p.Stream), "("+last, "("+idAt(to))
-	if err != nil {
-		return nil, err
-	}
-	g, err := r.group(p)
-	if err != nil || len(g.Shards) == 0 {
-		return m, err
-	}
-	// On a topic, last is the position of the slowest shard.
-	later, err := r.xq().Count(string(p.Stream), idAt(to), "+")
-	m.Skips = min(m.Skips, int(g.Lag))
-	m.Again = max(m.Again, later-int(g.Lag))
-	m.Mixed = m.Skips > 0 && later > 0
-	return m, err
+	seek, err := r.planner().Seek(string(p.Stream), string(p.Group), position)
+	return &move{At: at, Plan: seek}, err
 }
 
 // packed URL-encodes a consumer name, because a form can hold only text.

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -10,10 +11,6 @@ import (
 
 // pendingOp is an operation on pending entries. It returns the number of entries affected.
 type pendingOp func(p subject, ids []any) (int, error)
-
-func (r *request) acknowledge(p subject, ids []any) (int, error) {
-	return r.do("XACK", append([]any{p.Stream, p.Group}, ids...)...).Int()
-}
 
 // release releases entries but keeps their delivery count, so that an entry that always fails still stands out.
 func (r *request) release(p subject, ids []any) (int, error) {
@@ -84,26 +81,14 @@ func counting(n *int, p subject, do pendingOp) func([]pending) (bool, error) {
 // handleChosen applies the pressed button's operation to the selected entries.
 func handleChosen(r *request, p subject) (string, error) {
 	all, ids := r.PostFormValue("all") != "", r.PostForm["id"]
-	many := len(ids)
-	if all {
-		g, err := r.group(p)
-		if err != nil {
-			return "", err
-		}
-		many = g.Pending
+	if op := r.PostFormValue("do"); op == "acknowledge" || op == "cancel" {
+		return r.finishPending(p, op, ids)
 	}
-	if many == 0 {
-		return "", errors.New("select at least one entry")
+	if !all && len(ids) == 0 {
+		return "", errNoEntrySelected
 	}
 	did, to, when, do := "Released ", "", whenReleased, pendingOp(r.release)
-	switch r.PostFormValue("do") {
-	case "acknowledge":
-		n := display.Count(many, "entry", "entries")
-		if err := r.confirm("Acknowledge "+n+" for consumer group "+p.Group.String()+"? Acknowledged entries are not redelivered.", "Acknowledge "+n); err != nil {
-			return "", err
-		}
-		did, when, do = "Acknowledged ", "", r.acknowledge
-	case "give":
+	if r.PostFormValue("do") == "give" {
 		consumer, err := r.target()
 		if err != nil {
 			return "", err
@@ -118,4 +103,26 @@ func handleChosen(r *request, p subject) (string, error) {
 		n, err = do(p, redisconn.Args(ids))
 	}
 	return partly(n, did+display.Count(n, "entry", "entries")+to+"."+when, err)
+}
+
+var errNoEntrySelected = errors.New("select at least one entry")
+
+// finishPending acknowledges or cancels the selected entries, or all that were pending at the question.
+func (r *request) finishPending(p subject, op string, ids []string) (_ string, err error) {
+	stream, group := string(p.Stream), string(p.Group)
+	if r.PostFormValue("all") != "" {
+		ids, err = r.planner().Pending(stream, group)
+	}
+	if err != nil || len(ids) == 0 {
+		return "", cmp.Or(err, errNoEntrySelected)
+	}
+	if op == "cancel" {
+		return r.cancelNamed(p, ids)
+	}
+	ack, err := r.planner().Acknowledge(stream, group, ids)
+	if err != nil {
+		return "", err
+	}
+	done, err := r.apply(ack, "Acknowledge "+ack.Entries.String()+" for consumer group "+p.Group.String()+"?", "Acknowledge "+ack.Entries.String())
+	return partly(done.Entries, "Acknowledged "+display.Count(done.Entries, "entry", "entries")+".", err)
 }

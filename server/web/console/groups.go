@@ -39,7 +39,8 @@ const (
 	groupUnread
 	groupPaused
 	groupRedelivers
-	groupBlocked // only the group's own page knows it
+	groupHolds
+	groupBlocked
 	groupParked
 	groupLags
 )
@@ -52,6 +53,10 @@ func statusOf(g *overview.Group) groupStatus {
 		return groupLags
 	case g.Parked > 0:
 		return groupParked
+	case g.BlockedJobs > 0:
+		return groupBlocked
+	case g.HoldsRetention:
+		return groupHolds
 	case g.Repeated != "" || g.TimesOut:
 		return groupRedelivers
 	case g.InAll == 0:
@@ -61,12 +66,12 @@ func statusOf(g *overview.Group) groupStatus {
 }
 
 func (s groupStatus) String() string {
-	return [...]string{"OK", "No consumers", "Paused", "Redelivering", "Blocked jobs", "Parked jobs", "Lagging"}[s]
+	return [...]string{"OK", "No consumers", "Paused", "Redelivering", "Holds retention", "Blocked jobs", "Parked jobs", "Lagging"}[s]
 }
 
 // Class returns the CSS class that colors the status.
 func (s groupStatus) Class() string {
-	return [...]string{"", "soft", "wait", "wait", "harm", "harm", "harm"}[s]
+	return [...]string{"", "soft", "wait", "wait", "harm", "harm", "harm", "harm"}[s]
 }
 
 // groupOrders holds the sort order of each column. streams is the order of MILLRACE STREAMS that returns the streams of the top

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"net/url"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
-	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/xq"
@@ -66,36 +64,19 @@ func describeJobs(refs []string) string {
 	return display.Count(len(refs), "job", "jobs")
 }
 
-const cancelNote = "This deletes the entry or schedule for all consumer groups, and cannot be undone. A worker that has a job is notified at its next heartbeat. " +
-	dependentsNote
-
-// cancelMatches cancels the jobs in a state that pass a filter. The question carries its count and
-// highest ID, so that later jobs stay, and so that it is repeated if more jobs have entered the state.
+// cancelMatches cancels the jobs in a state that pass a filter.
 func cancelMatches(r *request, p subject, state string) (string, error) {
 	only, err := jobFilter(r.PostFormValue("filter"))
 	if err != nil || only == nil || state == xqreply.JobScheduled {
 		return "", cmp.Or(err, errNoJobSelected)
 	}
-	bound, confirmed := streams.ParseID([]byte(r.PostFormValue("last")), 0)
-	plan, last := xq.Cancellation{Queue: r.queueOf(p, "")}, streams.ID{}
-	err = r.xq().EachJob(plan.Queue, state, only, func(j xq.FullJob) bool {
-		if id, _ := streams.ParseID([]byte(j.ID), 0); !confirmed || !bound.Less(id) {
-			plan.IDs, last = append(plan.IDs, j.ID), topic.Higher(last, id)
-		}
-		return true
-	})
-	if err != nil || plan.Len() == 0 {
+	jobs, err := r.planner().CancelMatches(r.queueOf(p, ""), state, only)
+	if err != nil || jobs.Entries.N == 0 {
 		return "", cmp.Or(err, errors.New("no "+state+" job matches the filter"))
 	}
-	count := display.Count(plan.Len(), state+" job", state+" jobs")
-	if counted, _ := strconv.Atoi(r.PostFormValue("count")); !confirmed || r.PostFormValue(yes) == "" || plan.Len() > counted {
-		r.PostForm.Set("last", last.String())
-		r.PostForm.Set("count", strconv.Itoa(plan.Len()))
-		r.PostForm.Del(yes)
-		return "", &question{"Cancel " + count + " of " + p.Stream.String() + " with " + display.Text(r.PostFormValue("filter")).String() + "?", "Cancel " + count, cancelNote}
-	}
-	cancelled, err := r.xq().CancelPlanned(plan)
-	return partly(cancelled, "Cancelled "+display.Count(cancelled, "job", "jobs")+".", err)
+	count := jobs.Entries.Of(state+" job", state+" jobs")
+	done, err := r.apply(jobs, "Cancel "+count+" of "+p.Stream.String()+" with "+display.Text(r.PostFormValue("filter")).String()+"?", "Cancel "+count)
+	return partly(done.Entries, "Cancelled "+display.Count(done.Entries, "job", "jobs")+".", err)
 }
 
 func cancelJobs(r *request, p subject) (string, error) {
@@ -106,21 +87,23 @@ func cancelJobs(r *request, p subject) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	q := &question{"Cancel " + describeJobs(refs) + " of " + p.Stream.String() + "?", "Cancel job", cancelNote}
+	return r.cancelNamed(p, refs)
+}
+
+// cancelNamed cancels jobs by their IDs or names.
+func (r *request) cancelNamed(p subject, refs []string) (string, error) {
+	button := "Cancel job"
 	if len(refs) > 1 {
-		q.Button = "Cancel " + describeJobs(refs)
+		button = "Cancel " + describeJobs(refs)
 	}
-	if err := q.ask(r); err != nil {
-		return "", err
+	done, err := r.apply(r.planner().CancelJobs(string(p.Stream), refs), "Cancel "+describeJobs(refs)+" of "+p.Stream.String()+"?", button)
+	cancelled := slices.DeleteFunc(refs, func(ref string) bool { return slices.Contains(done.Left, ref) })
+	if err == nil && len(done.Left) == 1 {
+		err = errors.New(describeJobs(done.Left) + " has already finished, or does not exist")
+	} else if err == nil && len(done.Left) > 0 {
+		err = errors.New(describeJobs(done.Left) + " have already finished, or do not exist")
 	}
-	others, err := r.xq().CancelJobs(string(p.Stream), refs...)
-	cancelled := slices.DeleteFunc(refs, func(ref string) bool { return slices.Contains(others, ref) })
-	if err == nil && len(others) == 1 {
-		err = errors.New(describeJobs(others) + " has already finished, or does not exist")
-	} else if err == nil && len(others) > 0 {
-		err = errors.New(describeJobs(others) + " have already finished, or do not exist")
-	}
-	return partly(len(cancelled), "Cancelled "+describeJobs(cancelled)+".", err)
+	return partly(done.Entries, "Cancelled "+describeJobs(cancelled)+".", err)
 }
 
 // retryJobs retries the selected jobs, or all that are in a state now, oldest first.

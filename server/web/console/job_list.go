@@ -27,7 +27,6 @@ type jobList struct {
 	HasHistory  bool
 	DeadLetters display.Text // the queue's dead-letter stream, if it has one
 
-	HasScheduled        bool
 	MayRetry, MayCancel bool
 }
 
@@ -70,7 +69,7 @@ func (r *request) jobList(p subject, g *overview.Group) (*jobList, error) {
 		return nil, err
 	}
 	settings := policyOf(g.Settings)
-	l := &jobList{HasHistory: settings.has("HISTORY"), DeadLetters: settings.DeadLetters(), HasScheduled: counts[xqreply.JobScheduled] > 0}
+	l := &jobList{HasHistory: settings.has("HISTORY"), DeadLetters: settings.DeadLetters()}
 	for _, state := range xqreply.ListedStates() {
 		tab := jobTab{
 			State: state, Label: strings.ToUpper(state[:1]) + state[1:], Count: counts[state],

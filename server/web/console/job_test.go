@@ -56,7 +56,7 @@ func TestConsoleShowsAndCancelsJobs(t *testing.T) {
 
 	const cancel = "/job/cancel?key=s&group=g"
 	r.Submits(cancel, "id=2-0&yes=1", "Failed: job 2-0 has already finished")
-	r.Submits(cancel, "id=4-0", "for all consumer groups")
+	r.Submits(cancel, "id=4-0", "for all groups")
 	r.Submits(cancel, "id=4-0&yes=1", "Cancelled job 4-0.")
 	r.Shows(jobPath+"4-0", ">Cancelled<")
 	r.Shows("/entry?key=s&id=4-0", ">Cancelled<")

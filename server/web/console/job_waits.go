@@ -2,7 +2,6 @@ package console
 
 import (
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -12,9 +11,6 @@ import (
 
 // maxShownDependencies is the maximum number of dependencies on a job's page.
 const maxShownDependencies = 100
-
-// dependentsNote is part of each question about a cancellation.
-const dependentsNote = "Jobs that wait for a cancelled job are cancelled too, unless they have ALWAYS."
 
 // dependencies is the part of a job's page that shows what the job waits for.
 type dependencies struct {
@@ -50,22 +46,6 @@ func dependenciesOf(p subject, w *xqreply.Waits) *dependencies {
 	return all
 }
 
-// warnOfBlockedJobs shows the health warning about the group's blocked jobs. No other report counts them.
-func (page *groupPage) warnOfBlockedJobs(r *request) {
-	report, err := r.report()
-	if err != nil { // the user may lack permission
-		return
-	}
-	for _, f := range report.Findings {
-		if f.Kind == overview.JobsBlocked && subjectOf(f.Database, f.Stream, f.Group) == page.subject {
-			page.Warning = strings.TrimSpace(page.Warning + " This group " + f.Says + ". See the tab Scheduled.")
-			if page.Status != groupPaused {
-				page.Status = max(page.Status, groupBlocked)
-			}
-		}
-	}
-}
-
 // runBlocked runs one blocked job without its failed dependencies, after a confirmation.
 func runBlocked(r *request, p subject, g *overview.Group) (string, error) {
 	refs, err := r.selectedJobs()
@@ -80,8 +60,8 @@ func runBlocked(r *request, p subject, g *overview.Group) (string, error) {
 		return "", err
 	}
 	if j.Blocked() {
-		q := &question{"Run " + describeJobs(refs) + " without its failed dependencies?", "Run anyway",
-			"It does not wait for its unfinished dependencies either, and runs without their results. This cannot be undone."}
+		q := &question{Text: "Run " + describeJobs(refs) + " without its failed dependencies?", Button: "Run anyway",
+			Note: "It does not wait for its unfinished dependencies either, and runs without their results. This cannot be undone."}
 		if err := q.ask(r); err != nil {
 			return "", err
 		}

@@ -31,11 +31,12 @@ func TestConsoleShowsAndRunsABlockedJob(t *testing.T) {
 	})
 	r.Shows(queuePath+"&state=scheduled&filter=type%3Dparcel", "blocked by <hr>mail", "1 job that is blocked")
 	r.Shows("/", "blocked by a failed dependency", "state=scheduled")
+	r.Shows(queuePath, ">1 blocked<")
 	r.Shows("/stream?key=s", "includes any jobs that wait for other jobs")
 	c.Must(t, "ACL SETUSER guest -xq.retry")
 	r.Says(p.Reader(t, "guest:x").Open(jobPath+"ship", nil), "Run anyway", false)
 
-	r.Submits("/job/cancel?key=s&group=g", "id=ship", "are cancelled too")
+	r.Submits("/job/cancel?key=s&group=g", "id=ship", "and any jobs that wait for it without ALWAYS")
 	r.Submits("/job/retry?key=s&group=g", "all=scheduled", "Retried 0 jobs.")
 	r.Submits("/job/retry?key=s&group=g", "id=ship", "Failed")
 	r.Submits("/job/retry?key=s&group=g", "id=ship&anyway=1", "without its failed dependencies?")

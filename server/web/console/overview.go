@@ -118,14 +118,15 @@ func newStarterCommand(v *view, does, command string) starterCommand {
 // finding is a warning, with the actions that the user is permitted to take.
 type finding struct {
 	overview.Finding
-	Subject                 subject
-	MayGive, MayAcknowledge bool
+	Subject                            subject
+	MayGive, MayAcknowledge, MayCancel bool
 }
 
 func findingOf(v *view, i overview.Finding) finding {
 	f := finding{Finding: i, Subject: subjectOf(i.Database, i.Stream, i.Group)}
 	f.MayGive = i.Held > 0 && v.May("XCLAIM", i.Stream, i.Group, "consumer", 0, "0-1")
-	f.MayAcknowledge = i.Entry != "" && v.May("XACK", i.Stream, i.Group, i.Entry)
+	f.MayAcknowledge = i.Entry != "" && !i.IsJob && v.May("XACK", i.Stream, i.Group, i.Entry)
+	f.MayCancel = i.IsJob && v.May("XQ.ABORT", i.Stream, i.Entry) && v.May("XDEL", i.Stream, i.Entry)
 	return f
 }
 

@@ -52,7 +52,7 @@ func reshard(r *request, verb, doing, effect string) (string, error) {
 		return "", errors.New("invalid partition number: " + display.Text(r.PostFormValue("partition")).Short())
 	}
 	button := fmt.Sprintf("%s partition %d", verb, partition)
-	q := &question{button + "?", button, effect + " The migration runs in the background, and can be canceled on the Nodes page."}
+	q := &question{Text: button + "?", Button: button, Note: effect + " The migration runs in the background, and can be canceled on the Nodes page."}
 	if err := q.ask(r); err != nil {
 		return "", err
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"net/url"
 	"slices"
@@ -18,6 +19,7 @@ type policyForm struct {
 	edits
 	queue
 	Will    queue  // the group after the change
+	Effects string // what the change skips or deletes; "" if nothing
 	Command string // the XQ.SET command; "" if nothing would change
 	Wrong   string // why the command cannot be sent
 }
@@ -40,6 +42,7 @@ func (r *request) policyForm(q queue, form url.Values) *policyForm {
 			words = withPerShard(words)
 		}
 		f.Command, f.Wrong = r.preview(replaceCommand(q.policy, words, q.Stream, "GROUP", q.subject.Group))
+		f.Effects = r.previewSettings(f.Command)
 	}
 	return f
 }
@@ -147,10 +150,10 @@ func setPolicy(r *request, p subject, command, wrong string) (string, error) {
 	if err != nil || len(words) < 2 || words[0] != "XQ.SET" && words[0] != "XQ.ALTER" {
 		return "", errors.New("the form does not contain an XQ.SET or XQ.ALTER command")
 	}
-	if err := r.confirmDeletions(p.Database, words); err != nil {
-		return "", err
+	change, err := r.planner().Settings(words)
+	if err == nil {
+		_, err = r.apply(change, "Apply the new settings to "+cmp.Or(p.Group, p.Stream).String()+"?", "Apply settings")
 	}
-	err = r.do(words[0], redisconn.Args(words[1:])...).Err()
 	if errcode.Is(err, errcode.CrossSlot) {
 		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(queueopts.DeadLetterName(words[1])))
 	}

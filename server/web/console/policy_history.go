@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 
@@ -28,18 +27,4 @@ func (p policy) historyResets(next policy) (words []display.Text) {
 		words = append(words, "HISTORYBYTES", display.Text(strconv.Itoa(groups.DefaultHistoryBytes)))
 	}
 	return words
-}
-
-// historyLoss describes the records that an XQ.SET with the options next deletes, or returns "".
-func (p policy) historyLoss(next policy) string {
-	switch {
-	case !p.has("HISTORY"):
-		return ""
-	case !next.has("ACKWAIT"), next.value("HISTORY", 0) == "0":
-		return "This deletes the states and results of all finished jobs."
-	case next.has("HISTORY") && next.number("HISTORY") < p.number("HISTORY"),
-		next.has("HISTORYBYTES") && next.number("HISTORYBYTES") < cmp.Or(p.number("HISTORYBYTES"), groups.DefaultHistoryBytes):
-		return "This deletes the states and results of finished jobs beyond the new limit."
-	}
-	return ""
 }

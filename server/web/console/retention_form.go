@@ -19,8 +19,7 @@ type retentionForm struct {
 	OnTopic bool
 	Asked   bool   // the user has submitted the form
 	Will    string // describes the retention after the change
-	Deletes string // the entries that the change deletes; "" if there are none
-	Loses   string // what the change makes a compacted stream lose later on, or ""
+	Effects string // what the change deletes, now or later; "" if nothing
 	Command string // the XQ.SET or XQ.ALTER command; "" if nothing would change
 	Wrong   string // why the command cannot be sent
 }
@@ -38,11 +37,11 @@ func (r *request) retentionForm(p subject, s *overview.Stream, form url.Values) 
 	}
 	f.Will = describeRetention(s, words)
 	if !slices.Equal(words, s.Settings) {
-		f.Deletes, f.Loses = r.excess(s, words), overview.LostKeys(s.Settings, words)
 		if f.OnTopic {
 			words = withPerShard(words)
 		}
 		f.Command, f.Wrong = r.preview(replaceCommand(policyOf(s.Settings), words, p.Stream))
+		f.Effects = r.previewSettings(f.Command)
 	}
 	return f
 }

@@ -73,14 +73,11 @@ func cancel(r *request, p subject) (string, error) {
 		return "", err
 	}
 	shown := display.Text(name).String()
-	q := &question{"Cancel scheduled entry " + shown + "? It will not be added to " + p.Stream.String() + ".", "Cancel scheduled entry", "This cannot be undone. " + dependentsNote}
-	if err := q.ask(r); err != nil {
-		return "", err
-	}
-	switch n, err := r.xq().Cancel(string(p.Stream), name); {
+	text := "Cancel scheduled entry " + shown + "? It will not be added to " + p.Stream.String() + "."
+	switch done, err := r.apply(r.planner().CancelSchedule(string(p.Stream), name), text, "Cancel scheduled entry"); {
 	case err != nil:
 		return "", err
-	case n == 0:
+	case done.Entries == 0:
 		return "Nothing was canceled: " + shown + " is no longer scheduled.", nil
 	}
 	return "Canceled " + shown + ".", nil

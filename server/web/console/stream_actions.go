@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // makeStream creates an empty stream or topic, with a first group if the form names one.
@@ -88,50 +89,38 @@ func addAgain(r *request, p subject) (string, error) {
 
 func deleteEntry(r *request, p subject) (string, error) {
 	id := r.PostFormValue("id")
-	if err := r.confirm("Delete entry "+id+" from "+p.Stream.String()+"?", "Delete 1 entry"); err != nil {
+	deletion, err := r.planner().DeleteEntry(string(p.Stream), id)
+	if err != nil {
 		return "", err
 	}
-	n, err := r.do("XDEL", p.Stream, id).Int()
-	return "Deleted " + display.Count(n, "entry", "entries") + ".", err
+	done, err := r.apply(deletion, "Delete entry "+id+" from "+p.Stream.String()+"?", "Delete 1 entry")
+	return "Deleted " + display.Count(done.Entries, "entry", "entries") + ".", err
 }
 
 // trimStream trims a stream to a number of entries, or to the entries since a given time.
 func trimStream(r *request, p subject) (string, error) {
-	inAll, err := r.do("XLEN", p.Stream).Int()
-	if err != nil {
-		return "", err
+	trim, err := r.planTrim(p)
+	if err != nil || trim.Entries.N == 0 {
+		return "Nothing to trim.", err
 	}
-	how, gone := []any{p.Stream}, 0
+	oldest := trim.Entries.String()
+	done, err := r.apply(trim, "Trim the oldest "+oldest+" of "+p.Stream.String()+" and keep "+display.Number(int64(trim.Kept))+"?", "Trim "+oldest)
+	return "Trimmed " + display.Count(done.Entries, "entry", "entries") + ".", err
+}
+
+func (r *request) planTrim(p subject) (plan.Plan, error) {
 	if since := r.PostFormValue("since"); since != "" {
-		at, err := parseTime(since, r.zone)
+		first, err := r.position(since)
 		if err != nil {
-			return "", err
+			return plan.Plan{}, err
 		}
-		how = append(how, "MINID", "=", idAt(at))
-		if gone, err = r.xq().Count(string(p.Stream), "-", "("+idAt(at)); err != nil {
-			return "", err
-		}
-	} else {
-		keep, err := parseNumber(r.PostFormValue("keep"), 1)
-		if err != nil {
-			return "", fmt.Errorf("enter the number of entries to keep, or a time: %w", err)
-		}
-		s, err := r.completeStream(p)
-		if err != nil {
-			return "", err
-		}
-		inAll = int(s.Length)
-		how, gone = append(how, "MAXLEN", "=", keep), s.BeyondMaxLen(int(keep))
+		return r.planner().TrimBefore(string(p.Stream), first)
 	}
-	oldest := display.Count(gone, "entry", "entries")
-	if gone == 0 {
-		return "Nothing to trim.", nil
+	keep, err := parseNumber(r.PostFormValue("keep"), 1)
+	if err != nil {
+		return plan.Plan{}, fmt.Errorf("enter the number of entries to keep, or a time: %w", err)
 	}
-	if err := r.confirm("Trim the oldest "+oldest+" of "+p.Stream.String()+" and keep "+display.Number(int64(inAll-gone))+"?", "Trim "+oldest); err != nil {
-		return "", err
-	}
-	n, err := r.do("XTRIM", how...).Int()
-	return "Trimmed " + display.Count(n, "entry", "entries") + ".", err
+	return r.planner().TrimTo(string(p.Stream), int(keep))
 }
 
 func deleteStream(r *request, p subject) (string, error) {
@@ -143,10 +132,10 @@ func deleteStream(r *request, p subject) (string, error) {
 	if s.Topic != nil {
 		kind = "topic"
 	}
-	what := display.Count(int(s.Length), "entry", "entries") + " and " + display.Count(s.InAll, "consumer group", "consumer groups")
-	if err := r.confirm("Delete "+kind+" "+p.Stream.String()+" with "+what+"?", "Delete "+kind); err != nil {
-		return "", err
+	deletion, err := r.planner().DeleteStream(string(p.Stream))
+	what := kind + " " + p.Stream.String() + " with " + deletion.Contents
+	if err == nil {
+		_, err = r.apply(deletion, "Delete "+what+"?", "Delete "+kind)
 	}
-	err = r.do("DEL", p.Stream).Err()
-	return "Deleted " + kind + " " + p.Stream.String() + " with " + what + ".", err
+	return "Deleted " + what + ".", err
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html/template"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -12,16 +13,17 @@ import (
 
 // templateFuncs holds the functions that the templates can call.
 var templateFuncs = template.FuncMap{
-	"number": func(n any) string { return display.Number(integer(n)) },
-	"bytes":  func(n any) string { return display.Bytes(integer(n)) },
-	"age":    func(seconds float64) string { return display.Age(time.Duration(seconds * float64(time.Second))) },
-	"count":  func(n any, one, many string) string { return display.Count(int(integer(n)), one, many) },
-	"raw":    func(name display.Text) string { return string(name) },
-	"packed": packed,
-	"ago":    ago,
-	"stat":   func(name string, value any) stat { return stat{Name: name, Value: fmt.Sprint(value)} },
-	"status": func(g overview.Group) groupStatus { return statusOf(&g) },
-	"oldest": oldest,
+	"number":  func(n any) string { return display.Number(integer(n)) },
+	"bytes":   func(n any) string { return display.Bytes(integer(n)) },
+	"age":     func(seconds float64) string { return display.Age(time.Duration(seconds * float64(time.Second))) },
+	"count":   func(n any, one, many string) string { return display.Count(int(integer(n)), one, many) },
+	"raw":     func(name display.Text) string { return string(name) },
+	"packed":  packed,
+	"ago":     ago,
+	"stat":    func(name string, value any) stat { return stat{Name: name, Value: fmt.Sprint(value)} },
+	"capital": func(text string) string { return strings.ToUpper(text[:1]) + text[1:] },
+	"status":  func(g overview.Group) groupStatus { return statusOf(&g) },
+	"oldest":  oldest,
 	"perSecond": func(perMinute uint64) string {
 		return display.Decimal(float64(perMinute) / 60)
 	},

@@ -41,7 +41,7 @@ func changeUser(r *request) (string, error) {
 	case f.Command == "":
 		return "Nothing to change: these are the current permissions.", nil
 	case f.LocksOut:
-		q := &question{"Remove your own permission to change users?", "Save and lock me out", "You are logged in as " + name.String() +
+		q := &question{Text: "Remove your own permission to change users?", Button: "Save and lock me out", Note: "You are logged in as " + name.String() +
 			". Only another user with ACL SETUSER can undo this. If there is none, create one first."}
 		if err := q.ask(r); err != nil {
 			return "", err
