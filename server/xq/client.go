@@ -34,7 +34,24 @@ func (c Client) Change(args ...any) *redis.Cmd {
 	return c.Once(args...)
 }
 
-func (c Client) pipeline(commands [][]any) (replies []*redis.Cmd) {
+// ChangeAll is like Change for several commands. Unless Do retries, it sends them together. Otherwise
+// it stops at the first error, which is also the reply to the rest.
+func (c Client) ChangeAll(commands [][]any) (replies []*redis.Cmd) {
+	if c.Once == nil {
+		return c.ReadAll(commands)
+	}
+	var last *redis.Cmd
+	for _, args := range commands {
+		if last == nil || last.Err() == nil {
+			last = c.Once(args...)
+		}
+		replies = append(replies, last)
+	}
+	return replies
+}
+
+// ReadAll runs several reads, together if the client has a Pipeline.
+func (c Client) ReadAll(commands [][]any) (replies []*redis.Cmd) {
 	if c.Pipeline != nil {
 		return c.Pipeline(commands)
 	}

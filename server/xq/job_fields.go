@@ -60,7 +60,7 @@ func (c Client) readEntries(q Queue, jobs []FullJob) error {
 			read(j, q.DeadLetters, j.DeadID)
 		}
 	}
-	for i, reply := range c.pipeline(commands) {
+	for i, reply := range c.ReadAll(commands) {
 		j, isEntry := readers[i], i == 0 || readers[i-1] != readers[i]
 		found, err := reply.Slice()
 		switch {

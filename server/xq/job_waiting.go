@@ -48,7 +48,7 @@ func (c Client) namesWhere(stream string, names []string, test func(xqreply.Job)
 		for _, name := range batch {
 			commands = append(commands, []any{"XQ.JOB", stream, "", "NAME", name, "ORNEW"})
 		}
-		for i, reply := range c.pipeline(commands) {
+		for i, reply := range c.ReadAll(commands) {
 			if j, err := xqreply.JobOf(reply); err == nil && test(j) {
 				passed = append(passed, batch[i])
 			}

@@ -200,72 +200,44 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 		return Done{}, err
 	}
 	dead := all[0].dlq
-	newest, err := a.Newest(ctx, dead) // jobs that fail again must not be redriven again
-	var ranges []client.Range
-	for _, id := range ids {
-		ranges = append(ranges, client.Range{Stream: dead, From: id, To: id})
+	p, err := a.planRedrive(ctx, origin{dead, stream, group}, ids, only)
+	var r plan.Result
+	if err == nil {
+		r, err = p.Run()
 	}
-	if len(ids) == 0 && !newest.IsZero() {
-		ranges = []client.Range{{Stream: dead, To: newest}}
-	}
-	r := redrive{Admin: a, of: origin{dead, stream, group}}
-	for i := 0; i < len(ranges) && err == nil; i++ {
-		before := r.moved + r.kept
-		err = r.moveMatches(ctx, ranges[i], only)
-		if err == nil && r.moved+r.kept == before && len(ids) > 0 {
-			err = fmt.Errorf("%s is no dead letter of this group: use the ID that millrace dlq list shows, not that of the job", ids[i])
-		}
-	}
-	count := display.Count(r.moved, "dead letter", "dead letters")
-	switch {
+	count := display.Count(r.Entries, "dead letter", "dead letters")
+	switch err := cmp.Or(err, r.Cause); {
 	case err != nil:
 		return Done{}, fmt.Errorf("stopped after redriving %s: %w", count, redisconn.ExplainDeadLetterKey(err, stream, dead, "read and write"))
-	case r.kept > 0:
+	case r.Kept > 0:
 		return Done{}, fmt.Errorf("redrove %s, but the server keeps %s, beginning with %s: %s",
-			count, display.Number(int64(r.kept)), r.firstKept, a.whyNotRedriven(ctx, stream))
+			count, display.Number(int64(r.Kept)), r.FirstKept, a.whyNotRedriven(ctx, stream))
 	}
-	return done(r.moved, "Redrove %s.", count), nil
+	return done(r.Entries, "Redrove %s.%s", count, r.ReaddedNote()), nil
 }
 
-// redrive counts the dead letters of one Redrive.
-type redrive struct {
-	*Admin
-	of          origin
-	moved, kept int
-	firstKept   string
-}
-
-// moveMatches redrives the matches of a filter one by one, because XQ.REDRIVE has no filter.
-func (r *redrive) moveMatches(ctx context.Context, ids client.Range, only *filter.Filter) (failed error) {
-	if only == nil {
-		return r.move(ctx, ids)
-	}
-	err := r.eachDeadLetter(ctx, ids, r.of, only, func(d DeadLetter) bool {
-		id, _ := streams.ParseID([]byte(d.ID), 0)
-		failed = r.move(ctx, client.Range{Stream: ids.Stream, From: id, To: id})
-		return failed == nil
-	})
-	return cmp.Or(err, failed)
-}
-
-func (r *redrive) move(ctx context.Context, ids client.Range) error {
-	for from := ids.From.String(); from != ""; {
-		n, next, err := r.XQ(ctx).Redrive(r.of.dlq, r.of.stream, r.of.group, from, ids.To.String(), 1000)
-		if err != nil {
-			return err
+// planRedrive returns an error if one of the IDs is no dead letter of the group.
+func (a *Admin) planRedrive(ctx context.Context, of origin, ids []streams.ID, only *filter.Filter) (plan.Plan, error) {
+	found := map[string]bool{}
+	wants := func(l plan.DeadLetter) bool {
+		ours := l.Origin == plan.Origin{Stream: of.stream, Group: of.group}
+		if ours && ids != nil {
+			found[l.ID] = true
 		}
-		from = next
-		r.moved += int(n)
+		return ours && only.Matches(l.Fields)
 	}
-	err := r.eachDeadLetter(ctx, ids, r.of, nil, func(d DeadLetter) bool {
-		r.kept++
-		r.firstKept = cmp.Or(r.firstKept, d.ID)
-		return true
-	})
-	if err != nil {
-		return fmt.Errorf("check whether dead letters remain: %w", err)
+	var selections []plan.Letters
+	for _, id := range ids {
+		selections = append(selections, plan.Letters{DLQ: of.dlq, From: id, To: id, Wants: wants})
 	}
-	return nil
+	if len(ids) == 0 {
+		selections = []plan.Letters{{DLQ: of.dlq, To: streams.MaxID, Wants: wants}}
+	}
+	p, err := a.planner(ctx).Redrive(selections...)
+	if i := slices.IndexFunc(ids, func(id streams.ID) bool { return !found[id.String()] }); err == nil && i >= 0 {
+		err = fmt.Errorf("%s is no dead letter of this group: use the ID that millrace dlq list shows, not that of the job", ids[i])
+	}
+	return p, err
 }
 
 func (a *Admin) whyNotRedriven(ctx context.Context, stream string) string {

@@ -1,22 +1,22 @@
 package console
 
 import (
+	"cmp"
 	"errors"
-	"slices"
 
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // handleDeadLetters redrives or deletes the selected dead letters, which may be in several streams.
 func handleDeadLetters(r *request) (string, error) {
-	var selected []deadLetterRef
+	var selected []plan.LetterRef
 	for _, key := range r.PostForm["letter"] {
 		in, id, ok := parseDeadLetterKey(key)
 		if !ok {
 			return "", errors.New("invalid dead letter reference: " + key)
 		}
-		selected = append(selected, deadLetterRef{in, id})
+		selected = append(selected, plan.LetterRef{Database: in.Database, DLQ: string(in.Stream), ID: id})
 	}
 	if len(selected) == 0 {
 		return "", errors.New("select at least one dead letter")
@@ -24,88 +24,50 @@ func handleDeadLetters(r *request) (string, error) {
 	if r.PostFormValue("do") == "delete" {
 		return r.deleteSelected(selected)
 	}
-	s := redriver{request: r}
+	var total plan.Result
 	for _, l := range selected {
-		s.subject = l.in
-		err := r.do("SELECT", l.in.Database).Err()
-		if err == nil {
-			err = s.all(l.id, l.id, func(deadLetter) bool { return true })
-		}
+		done, err := r.redriveNamed(l)
+		total.Entries, total.Readded, total.Kept = total.Entries+done.Entries, total.Readded+done.Readded, total.Kept+done.Kept
+		total.Cause = cmp.Or(total.Cause, done.Cause)
 		if err != nil {
-			return partly(s.redriven, s.summary(), err)
+			return partly(total.Entries, describeRedrive(total), err)
 		}
 	}
-	return s.summary(), nil
+	return describeRedrive(total), nil
 }
 
-// deadLetterRef is an entry of a dead-letter stream.
-type deadLetterRef struct {
-	in subject
-	id string
+func (r *request) redriveNamed(l plan.LetterRef) (plan.Result, error) {
+	letter, err := oneLetter(display.Text(l.DLQ), l.ID)
+	if err := cmp.Or(err, r.do("SELECT", l.Database).Err()); err != nil {
+		return plan.Result{}, err
+	}
+	return r.redriveLetters(letter)
 }
 
-func (r *request) deleteSelected(selected []deadLetterRef) (_ string, err error) {
+func (r *request) deleteSelected(selected []plan.LetterRef) (string, error) {
 	for _, l := range selected {
-		if !r.may("XDEL", l.in.Stream, l.id) {
-			return "", errors.New("nothing was deleted: you have no permission to delete entries of " + l.in.Stream.Short())
+		if !r.may("XDEL", l.DLQ, l.ID) {
+			return "", errors.New("nothing was deleted: you have no permission to delete entries of " + display.Text(l.DLQ).Short())
 		}
 	}
-	count := display.Count(len(selected), "dead letter", "dead letters")
-	if err := r.confirm("Delete "+count+"? Deleted dead letters cannot be redriven.", "Delete "+count); err != nil {
-		return "", err
-	}
-	deleted := 0
-	for _, l := range selected {
-		var n int
-		err = r.do("SELECT", l.in.Database).Err()
-		if err == nil {
-			n, err = r.do("XDEL", l.in.Stream, l.id).Int()
-		}
-		if err != nil {
-			break
-		}
-		deleted += n
-	}
-	return partly(deleted, "Deleted "+display.Count(deleted, "dead letter", "dead letters")+".", err)
+	return r.deleteLetters(r.planner().DeleteNamedLetters(selected), "")
 }
 
 // deleteDeadLetters deletes the entries of a dead-letter stream that have the selected causes, or all of them.
 func deleteDeadLetters(r *request, p subject) (string, error) {
-	to, wants, err := r.selectedDeadLetters(p)
+	letters, err := r.selectedDeadLetters(p)
 	if err != nil {
 		return "", err
 	}
-	var ids []any
-	for from, more := "-", true; more && r.Context().Err() == nil; {
-		page, err := r.do("XRANGE", p.Stream, from, to, "COUNT", deadLetterPage).Slice()
-		if err != nil {
-			return "", err
-		}
-		for _, raw := range page {
-			if l, ok := parseDeadLetter(p.Database, raw); ok && wants(l) {
-				ids = append(ids, l.ID)
-			}
-		}
-		more = len(page) == deadLetterPage
-		if more {
-			last, _ := redisconn.Entry(page[len(page)-1])
-			from = "(" + last
-		}
+	deletion, err := r.planner().DeleteDeadLetters(letters)
+	if err != nil || deletion.Entries.N == 0 {
+		return "", cmp.Or(err, errors.New("no dead letters match"))
 	}
-	if len(ids) == 0 {
-		return "", errors.New("no dead letters match")
-	}
-	chosen := display.Count(len(ids), "dead letter", "dead letters")
-	if err := r.confirm("Delete "+chosen+" from "+p.Stream.Short()+"? Deleted dead letters cannot be redriven.", "Delete "+chosen); err != nil {
-		return "", err
-	}
-	deleted := 0
-	for part := range slices.Chunk(ids, deadLetterPage) {
-		n, err := r.do("XDEL", append([]any{p.Stream}, part...)...).Int()
-		deleted += n
-		if err != nil {
-			return partly(deleted, "Deleted "+display.Count(deleted, "dead letter", "dead letters")+".", err)
-		}
-	}
-	return "Deleted " + display.Count(deleted, "dead letter", "dead letters") + ".", nil
+	return r.deleteLetters(deletion, " from "+p.Stream.Short())
+}
+
+func (r *request) deleteLetters(deletion plan.Plan, from string) (string, error) {
+	count := deletion.Entries.Of("dead letter", "dead letters")
+	done, err := r.apply(deletion, "Delete "+count+from+"?", "Delete "+count)
+	return partly(done.Entries, "Deleted "+display.Count(done.Entries, "dead letter", "dead letters")+".", err)
 }

@@ -130,9 +130,9 @@ func retryJobs(r *request, p subject) (string, error) {
 	}
 	retried, err := r.xq().RetryInOrder(string(p.Stream), string(p.Group), xq.SortOldestFirst(pending))
 	if err == nil {
-		var redriven int
-		redriven, err = r.retryDead(p, deadLettersOr(policyOf(g.Settings).DeadLetters(), p), xq.SortOldestFirst(dead))
-		retried += redriven
+		q := r.queueOf(p, deadLettersOr(policyOf(g.Settings).DeadLetters(), p))
+		done, failed := r.planner().RedriveJobs(q, xq.SortOldestFirst(dead)).Run()
+		retried, err = retried+done.Entries, cmp.Or(failed, done.Cause)
 	}
 	if left := len(jobs) - retried; err == nil && left > 0 {
 		err = errors.New(display.Count(left, "job is", "jobs are") + " no longer parked or retrying, or had no dead letter to redrive")
@@ -158,22 +158,4 @@ func (r *request) jobsToRetry(p subject, g *overview.Group) (jobs []xq.FailedJob
 		jobs = append(jobs, xq.FailedJob{ID: id, DeadID: j.DeadID})
 	}
 	return jobs, err
-}
-
-// retryDead redrives the dead letters of jobs, in the given order.
-func (r *request) retryDead(p subject, deadLetters display.Text, jobs []xq.FailedJob) (redriven int, _ error) {
-	for part := range slices.Chunk(jobs, deadLetterPage) {
-		replies, err := r.pipeline(len(part), func(i int) []any {
-			return []any{"XQ.REDRIVE", deadLetters, p.Stream, p.Group, part[i].DeadID, part[i].DeadID}
-		})
-		for _, reply := range replies {
-			moved, _, failed := xqreply.RedriveOf(reply)
-			redriven += int(moved)
-			err = cmp.Or(err, failed)
-		}
-		if err != nil {
-			return redriven, err
-		}
-	}
-	return redriven, nil
 }

@@ -22,7 +22,7 @@ func (c Planner) CancelJobs(stream string, refs []string) Plan {
 	p := c.cancellation(stream, slices.DeleteFunc(slices.Clone(refs), xqreply.IsFullID), ids)
 	p.run = func() (Result, error) {
 		left, err := c.Client.CancelJobs(stream, refs...)
-		return Result{len(refs) - len(left), left}, err
+		return Result{Entries: len(refs) - len(left), Left: left}, err
 	}
 	return p
 }

@@ -17,6 +17,8 @@ type Planner struct {
 	Client xq.Client
 	// Within is the Bound of a plan that the user has confirmed, if the same operation is planned again.
 	Within *Bound
+	// Progress receives the number of dead letters that a running redrive has moved. It may be nil.
+	Progress func(entries int)
 }
 
 // Bound is the extent of a plan.
@@ -51,6 +53,12 @@ type Plan struct {
 type Result struct {
 	Entries int      // the sum of the counts in the replies
 	Left    []string // the named jobs that were not canceled
+
+	// These fields are for a redrive.
+	Readded   int // the jobs that were added as new entries, which every group receives
+	Kept      int // the dead letters that remain
+	FirstKept string
+	Cause     error // the first error reply, if one made dead letters remain
 }
 
 // Run sends the plan's commands, and stops at the first error. The result counts what was done before it.
@@ -75,6 +83,15 @@ func (p *Plan) warn(phrase string) {
 
 // affect adds to the effect.
 func (p *Plan) affect(phrase string) { p.Effect = joinPhrases(p.Effect, phrase) }
+
+// ReaddedNote returns a sentence about Readded with a leading space, or "".
+func (r Result) ReaddedNote() string {
+	if r.Readded == 0 {
+		return ""
+	}
+	return " Of these, " + display.Count(r.Readded, "entry was", "entries were") +
+		" no longer in the stream and had to be added again, so every consumer group of the stream receives the new entries."
+}
 
 // Count is a number of entries.
 type Count struct {

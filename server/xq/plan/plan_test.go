@@ -352,6 +352,36 @@ func TestExpiryBoundsWhatItDeadLetters(t *testing.T) {
 	})
 }
 
+func TestDeadLetterPlansMoveOnlyTheSelectedOnes(t *testing.T) {
+	onEachQueue(t, func(n node, fresh func() queue) {
+		if strings.Contains(n.Name(), "plain") {
+			return
+		}
+		fresh()
+		n.must("DEL {q}.dead")
+		n.must("XQ.ALTER q GROUP g DEADLETTER 1 {q}.dead")
+		for ids := n.read(1); ids != nil; ids = n.read(1) {
+			n.must("XQ.NACK q g ann FATAL IDS 1 %s", ids[0])
+		}
+		var wanted []string
+		seen, before := 0, int(n.must("XLEN {q}.dead").(int64))
+		redrive := n.planned(n.Redrive(plan.Letters{DLQ: "{q}.dead", To: streams.MaxID, Wants: func(l plan.DeadLetter) bool {
+			seen++
+			if seen%3 != 0 {
+				wanted = append(wanted, l.JobID)
+			}
+			return seen%3 != 0
+		}}))
+		n.agrees("redrive", redrive.Entries, n.run(redrive))
+		if got := n.finish(1000); len(got) == 0 || !sameWords(got, wanted) {
+			n.Errorf("received %v after the redrive, want %v", got, wanted)
+		}
+		deletion := n.planned(n.DeleteDeadLetters(plan.Letters{DLQ: "{q}.dead", To: streams.MaxID}))
+		n.agrees("delete", deletion.Entries, before-len(wanted))
+		n.agrees("delete", deletion.Entries, n.run(deletion))
+	})
+}
+
 func TestSettingsWarnOfLaterLosses(t *testing.T) {
 	n := start(t)
 	const queue = "XQ.SET q GROUP g ACKWAIT 1000 DEADLETTER 1 {q}.dead "
