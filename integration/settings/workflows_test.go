@@ -385,3 +385,15 @@ func (f *flows) checkReleased(j *flowJob) {
 		}
 	}
 }
+
+func TestHealthNamesAMissingGroupOnceTheStreamHasAQueue(t *testing.T) {
+	m := newMachine(t, table, 1)
+	m.do("XQ.SCHEDULE jobs a IN 9000 * f v")
+	m.do("XQ.SCHEDULE jobs b AFTER wrokers 1 a * f v")
+	m.do("XGROUP CREATE jobs workers 0")
+	before := m.health()
+	m.do("XQ.SET jobs GROUP workers ACKWAIT 1000")
+	if after := m.health(); len(before) != 0 || len(after) != 1 || after[0].Kind != "awaited-group-missing" || after[0].Group != "wrokers" {
+		t.Errorf("health had %v, and has %v", before, after)
+	}
+}

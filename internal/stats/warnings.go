@@ -14,6 +14,8 @@ type GroupWarning struct {
 	Parked   int          `json:"parked,omitempty"`  // its parked entries
 	Blocked  int          `json:"blocked,omitempty"` // the jobs that wait for one of its failed jobs; the group may be deleted
 
+	// Awaiting counts the jobs that wait for a group that is missing, if it was deleted or the stream has another work queue.
+	Awaiting int `json:"awaiting,omitempty"`
 	// Circling is a job that workers have kept returning for minutes without an attempt, and CirclingError is its last error.
 	Circling      string       `json:"circling,omitempty"`
 	CirclingError display.Text `json:"circling_error,omitempty"`
@@ -52,6 +54,7 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 	}, func(to, from *GroupWarning) {
 		to.Parked += from.Parked
 		to.Blocked += from.Blocked
+		to.Awaiting += from.Awaiting
 		if to.Circling == "" {
 			to.Circling, to.CirclingError = from.Circling, from.CirclingError
 		}

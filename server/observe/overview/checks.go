@@ -118,7 +118,12 @@ var checks = []check{
 	})},
 	{JobsBlocked, warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.Blocked > 0, DescribeBlocked(w.Blocked),
-			"List them in the console, or with "+scheduledJobsCommand(w)+". Retry or redrive the dependency, or retry a blocked job by its name to run it anyway, or cancel it.")
+			"List them in the console, or with "+scheduledJobsCommand(w)+". Retry or redrive a dependency that is parked or dead. "+
+				"Otherwise cancel the blocked job, or retry it by its name, which runs it without that result and cannot be undone.")
+	})},
+	{"awaited-group-missing", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.Awaiting > 0, "does not exist, but is named after AFTER by "+display.Count(w.Awaiting, "scheduled job", "scheduled jobs"),
+			"Start its workers. If the name is wrong, cancel these jobs, and add them again under new names.")
 	})},
 	{"retention-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs", HeldAdvice)

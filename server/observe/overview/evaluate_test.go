@@ -243,6 +243,7 @@ func TestFindings(t *testing.T) {
 		{"unique-disabled", "s / g turns off UNIQUEBY", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", DisablesUnique: true}}
 		}, none},
+		{"awaited-group-missing", "s / g does not exist, but is named after AFTER by 2 scheduled jobs. Start", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Awaiting: 2}} }, none},
 		{"jobs-blocked", "s / g has 2 jobs that are blocked by a failed dependency. List them in the console, or with millrace job list s scheduled --group g.", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Blocked: 2}} }, none},
 		{"jobs-parked", "s / g has 2 parked jobs. They failed permanently. Retry", func(r shop) { r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
 		{overview.Importing, "The import from old is in sync. You can cut over now.", func(r shop) { addImport(r, overview.Following, 0) }, func(r shop) { addImport(r, overview.Following, 0).Silent = true }},

@@ -75,7 +75,11 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		return true
 	})
 	for group, waiting := range s.Workflows().Groups() {
-		report(group, stats.GroupWarning{Blocked: waiting.Blocked})
+		w := stats.GroupWarning{Blocked: waiting.Blocked}
+		if s.Group([]byte(group)) == nil && (s.HasQueue() || !waiting.DeletedAt.IsZero()) {
+			w.Awaiting = waiting.Jobs
+		}
+		report(group, w)
 	}
 	if x := s.Index(); x != nil && x.Unique {
 		group, filters := s.FiltersBesides(x.UniqueBy)
