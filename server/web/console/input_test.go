@@ -24,14 +24,15 @@ func TestConsoleCountsWhatASettingDeletes(t *testing.T) {
 	c.Must(t, "XREADGROUP GROUP g ann COUNT 3 STREAMS s >")
 	r.Shows("/stream?key=s&entries=4", "This deletes 7 of 11 entries.")
 	for settings, want := range map[string]string{
-		"s MAXLEN 4": "deletes 7 of 11", "s MAXLEN 4 MAXAGE 3600000": "deletes 10 of 11", "s MAXBYTES 1": "deletes about 11 of 11",
-		"s MAXLEN 0 ACKED": "deletes up to 3 of 11", "s MAXLEN 11 MAXBYTES 9999": "Applied", "s GROUP g GROUPIDLE 1": "has 3 pending entries",
-		"t MAXLEN 4": "deletes 6 of 10", "t MAXBYTES 1": "deletes about 10 of 10",
+		"s&entries=4": "deletes 7 of 11", "s&entries=4&age=1": "deletes 10 of 11", "s&entries=&size=0.000001": "deletes about 11 of 11",
+		"s&entries=0&acked=on": "deletes up to 3 of 11", "s&entries=11&size=0.009999": "Applied",
+		"t&entries=4": "deletes 6 of 10", "t&entries=&size=0.000001": "deletes about 10 of 10",
 	} {
-		r.Submits("/stream/keep?key="+settings[:1], "command=XQ.SET "+settings, want)
+		r.Submits("/stream/keep?key="+settings[:1], settings[2:], want)
 	}
+	r.Submits("/group/policy?key=s&group=g", "wait=&unread=0.001", "has 3 pending entries")
 	r.Submits("/stream/remove?key=s", "", "with 11 entries")
-	r.Submits("/stream/keep?key=s", "yes=yes&command=XQ.SET s MAXLEN 4", "Applied")
+	r.Submits("/stream/keep?key=s", "yes=yes&entries=4", "Applied")
 	r.Submits("/stream/remove?key=s", "", "with 4 entries")
 	c.Must(t, "SADD set a b")
 	r.Submits("/key/delete?key=set", "", "2 members")
@@ -75,7 +76,7 @@ func TestDeniedDeletionChangesNothing(t *testing.T) {
 		"/stream/remove?key=s":                   "",
 		"/stream/remove?key=t":                   "",
 		"/stream/cancel?key=s":                   "name=later",
-		"/stream/keep?key=s":                     "command=XQ.SET s MAXLEN 0",
+		"/stream/keep?key=s":                     "entries=0",
 		"/group/skip?key=s&group=g":              "",
 		"/group/remove?key=s&group=g":            "",
 		"/group/drop?key=s&group=g&consumer=ann": "",

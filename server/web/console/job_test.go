@@ -184,8 +184,10 @@ func TestConsoleSetsKeepsAndEndsTheHistory(t *testing.T) {
 	} {
 		command := "XQ.SET s GROUP g" + step.options
 		r.Shows(form+"&"+step.fields, "<code>"+command+"</code>")
-		r.Submits(apply, "command="+command, step.asks)
-		r.Submits(apply, "yes=1&command="+command, "Applied")
+		r.Submits(apply, step.fields, step.asks)
+		if step.asks != "Applied" {
+			r.Submits(apply, "yes=1&"+step.fields, "Applied")
+		}
 		if step.options != "" {
 			r.Shows(form, "These are the current settings.</p></td>")
 		}

@@ -58,10 +58,10 @@ func TestConsoleRejectsAPositionInTheFuture(t *testing.T) {
 func TestConsoleAsksBeforeASettingLosesJobs(t *testing.T) {
 	c, r := backlog(t, " DEADLETTER 5 {s}.dead")
 	c.Expect(t, "XQ.SET s MAXLEN 0 ACKED\nXADD rows * k 1\nXQ.SET rows COMPACTBY k")
-	const policy, alter = "/group/policy?key=s&group=g", "command=XQ.ALTER s GROUP g "
-	asks(t, r, policy, alter+"FILTER type mial", "can skip up to 10 entries", "lets retention delete them", "XQ.ALTER s GROUP g FILTER type mial")
-	asks(t, r, policy, alter+"EXPIRE 1000", "dead-letters up to 10 unfinished jobs")
-	asks(t, r, "/stream/keep?key=rows", "command=XQ.SET rows MAXLEN 100", "keys that rarely change lose their values")
+	const policy, edit = "/group/policy?key=s&group=g", "was=wait%3D1&wait=1&"
+	asks(t, r, policy, edit+"filter=type+mial", "can skip up to 10 entries", "lets retention delete them", "FILTER type mial")
+	asks(t, r, policy, edit+"expire=1", "dead-letters up to 10 unfinished jobs")
+	asks(t, r, "/stream/keep?key=rows", "was=&entries=100", "keys that rarely change lose their values")
 	c.Expect(t, "XLEN s => ^10$")
 }
 

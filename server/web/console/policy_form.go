@@ -127,9 +127,6 @@ func parseName(text string) display.Text {
 
 // applyPolicy applies the edits in the policy form to the group's current settings.
 func applyPolicy(r *request, p subject) (string, error) {
-	if !r.PostForm.Has(shownField) {
-		return setPolicy(r, p, r.PostFormValue("command"), "")
-	}
 	g, err := r.group(p)
 	if err != nil {
 		return "", err
@@ -147,8 +144,8 @@ func setPolicy(r *request, p subject, command, wrong string) (string, error) {
 		return "Nothing to change: these are the current settings.", nil
 	}
 	words, err := split(command)
-	if err != nil || len(words) < 2 || words[0] != "XQ.SET" && words[0] != "XQ.ALTER" {
-		return "", errors.New("the form does not contain an XQ.SET or XQ.ALTER command")
+	if err != nil {
+		return "", err
 	}
 	change, err := r.planner().Settings(words)
 	if err == nil {

@@ -28,13 +28,13 @@ func TestConsoleSetsWhatAGroupDoes(t *testing.T) {
 	guest.Says(guest.Open(form, nil), "XQ.SET payments", false)
 	guest.Says(guest.Open(path, nil), ">Edit<", false)
 
-	set := func(r *servertest.Reader, command string) string {
-		return r.Open("/group/policy?key=payments&group=ledger", url.Values{"command": {command}, "to": {path}})
+	set := func(r *servertest.Reader, dead string) string {
+		return r.Open("/group/policy?key=payments&group=ledger", url.Values{"wait": {"30"}, "times": {"5"}, "dead": {dead}, "to": {path}})
 	}
-	r.Says(set(r, "XQ.SET payments GROUP ledger ACKWAIT 1000 DEADLETTER 1 dead"), "use a name such as {payments}.dead", true)
-	guest.Says(set(guest, offered), "no permissions", true)
+	r.Says(set(r, "dead"), "use a name such as {payments}.dead", true)
+	guest.Says(set(guest, "{payments}.dead"), "You do not have permission to run "+offered, true)
 	r.Says(r.Open(path, nil), "Redelivery</i> <bdi>off", true)
-	r.Says(set(r, offered), "Ack timeout</i> <bdi>30 s</bdi></span> <span><i>Max deliveries</i> <bdi>5<", true)
+	r.Says(set(r, "{payments}.dead"), "Ack timeout</i> <bdi>30 s</bdi></span> <span><i>Max deliveries</i> <bdi>5<", true)
 	r.Says(r.Open(form, nil), `class="soft">These are the current settings.</p></td>`, true)
 }
 
@@ -51,7 +51,7 @@ func TestConsoleSetsWhatAStreamKeeps(t *testing.T) {
 	asked := r.Open(path+"&entries=0&acked=acked&refuse=1000", nil)
 	r.Says(asked, command, true)
 	r.Says(asked, "not applied yet: unacknowledged entries only; rejects writes above 1,000 entries.", true)
-	r.Says(r.Open("/stream/keep?key=jobs", url.Values{"command": {command}, "to": {path}}), "Applied: "+command, true)
+	r.Says(r.Open("/stream/keep?key=jobs", url.Values{"entries": {"0"}, "acked": {"on"}, "refuse": {"1000"}, "to": {path}}), "Applied: "+command, true)
 	if got := fmt.Sprint(c.Do(t, "XQ.INFO jobs").([]any)[9]); got != "[MAXLEN 0 ACKED REFUSE 1000]" {
 		t.Errorf("the stream has %s", got)
 	}
@@ -73,7 +73,7 @@ func TestConsoleFindsAndUnsetsTheKeysOfACompactedStream(t *testing.T) {
 	r.Says(r.Open(path+"&entries=5&compact=sku", nil), "This lets MAXLEN delete latest entries too", true)
 	r.Says(r.Open(path+"&entries=10&compact=sku", nil), "latest entries too", false)
 	r.Says(r.Open(path+"&entries=&unique=sku", nil), command, true)
-	r.Says(r.Open("/stream/keep?key=prices", url.Values{"command": {command}, "to": {path}}), "Retention: unlimited; unique jobs by sku", true)
+	r.Says(r.Open("/stream/keep?key=prices", url.Values{"entries": {""}, "unique": {"sku"}, "to": {path}}), "Retention: unlimited; unique jobs by sku", true)
 	r.Says(r.Open(path, nil), "Latest entry by key", false)
 	r.Submits("/stream/again?key=prices", "id=1-0", "is the copy, or an earlier job")
 }

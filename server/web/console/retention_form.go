@@ -48,9 +48,6 @@ func (r *request) retentionForm(p subject, s *overview.Stream, form url.Values) 
 
 // applyRetention applies the edits in the retention form to the stream's current settings.
 func applyRetention(r *request, p subject) (string, error) {
-	if !r.PostForm.Has(shownField) {
-		return setPolicy(r, p, r.PostFormValue("command"), "")
-	}
 	s, err := r.completeStream(p)
 	if err != nil {
 		return "", err

@@ -36,7 +36,7 @@ func TestConsoleChangesATopic(t *testing.T) {
 	_, c, r := TopicConsole(t)
 	const policy = "XQ.SET t GROUP g ACKWAIT 600000 DEADLETTER 1 dead MAXINFLIGHT 1 PERSHARD"
 	r.Shows("/stream?key=t&group=g&wait=600&times=1&dead=dead&most=1", policy)
-	r.Submits("/group/policy?key=t&group=g", "command="+policy, "Applied")
+	r.Submits("/group/policy?key=t&group=g", "wait=600&times=1&dead=dead&most=1", "Applied")
 	r.Shows("/stream?key=t&group=g", "1 per shard", "These are the current settings.</p></td>")
 	r.Shows("/stream?key=t&entries=&refuse=9", "XQ.SET t REFUSE 9 PERSHARD", "9 entries per shard")
 
