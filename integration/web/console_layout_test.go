@@ -77,7 +77,7 @@ func TestConsoleLayoutOfAJob(t *testing.T) {
 	b := browser.Open(t, p.Console())
 	b.Open(job)
 	b.Press("Cancel job")
-	b.WaitForText("for all consumer groups")
+	b.WaitForText("for all groups")
 	b.Press("Cancel job")
 	b.WaitForText("it will not be delivered")
 }
