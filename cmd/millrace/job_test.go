@@ -97,7 +97,7 @@ func TestJobCancelFollowsARedrive(t *testing.T) {
 func TestMissingPermissionIsNamed(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"ACL SETUSER ann on nopass ~* +@all -xgroup -xrange", 1, "consume q -g new --ack-wait 3s -n 1 --user ann", "'xgroup|create'"},
-		{"XQ.NACK q g c FAIL IDS 1 2-1", 1, "dlq redrive q -g g --user ann", "check whether dead letters remain: NOPERM"},
+		{"XQ.NACK q g c FAIL IDS 1 2-1", 1, "dlq redrive q -g g --user ann", "after redriving 0 dead letters: NOPERM User ann has no permissions to run the 'xrange'"},
 	})
 }
 
