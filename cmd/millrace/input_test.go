@@ -34,7 +34,7 @@ import (
 // bridge's file and the files of import have their own tables, in their packages.
 func TestReadersOfTypedAndSavedInput(t *testing.T) {
 	in := newInputs(t)
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateX25519Identity() //lint:ignore SA1019 backup-key takes this kind
 	must.OK(t, err)
 	cert, secret := in.pem("node.pem"), key.String()+"\n"
 	const same, twice = "", "more than once"

@@ -311,13 +311,17 @@ func TestEventsOfAScheduledJobDoNotEndBeforeItDoes(t *testing.T) {
 	response := must.Get((&http.Client{Timeout: waittest.Patience}).Get(p.Console() + "/v1/streams/s/groups/g/jobs/later/follow"))(t)
 	defer response.Body.Close()
 	events := bufio.NewReader(response.Body)
-	for _, want := range []string{`"scheduled"`, `"waiting"`} {
-		if event := must.Get(events.ReadString('\n'))(t) + must.Get(events.ReadString('\n'))(t); !strings.Contains(event, want) {
-			t.Fatalf("the event is %q, want %s", event, want)
-		}
-		if want == `"scheduled"` {
-			node.MustDo(t, c, "XQ.SCHEDULE", "s", "later", "IN", 0, "*", "f", "v")
-		}
+	next := func() string { return must.Get(events.ReadString('\n'))(t) + must.Get(events.ReadString('\n'))(t) }
+	if event := next(); !strings.Contains(event, `"scheduled"`) {
+		t.Fatalf("the first event is %q", event)
+	}
+	node.MustDo(t, c, "XQ.SCHEDULE", "s", "later", "IN", 0, "*", "f", "v")
+	event := next()
+	if strings.Contains(event, `"scheduled"`) { // the new due time, if the follow was faster than the timer
+		event = next()
+	}
+	if !strings.Contains(event, `"waiting"`) {
+		t.Fatalf("the event is %q, want waiting", event)
 	}
 }
 

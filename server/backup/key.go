@@ -29,7 +29,7 @@ func recipient(public string) (age.Recipient, error) {
 	if strings.HasPrefix(strings.ToUpper(public), "AGE-SECRET-KEY") {
 		return nil, errors.New("backup-key must be the public key (age1...), not the private key")
 	}
-	r, err := age.ParseX25519Recipient(public)
+	r, err := age.ParseX25519Recipient(public) //lint:ignore SA1019 users have these keys
 	if err != nil {
 		return nil, errors.New("backup-key must be an age public key as printed by age-keygen: age1 followed by 58 characters")
 	}

@@ -34,6 +34,7 @@ func (c *compressor) compress(plain []byte, how Compression) ([]byte, Compressio
 	case Uncompressed:
 		return plain, Uncompressed
 	case S2:
+		//lint:ignore SA1019 S2 is a stored format
 		c.buf = s2.Encode(c.buf[:cap(c.buf)], plain)
 	case Zstd:
 		c.buf = c.zstdEncoder().EncodeAll(plain, c.buf[:0])

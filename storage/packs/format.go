@@ -138,6 +138,7 @@ func encode(buf, plain []byte, compress bool) []byte {
 		if cap(buf) < 1+maxLen {
 			buf = make([]byte, 1+maxLen)
 		}
+		//lint:ignore SA1019 S2 is a stored format
 		if n := len(s2.Encode(buf[1:1+maxLen], plain)); n <= len(plain)-len(plain)/8 {
 			return append(buf[:0], codecS2)[:1+n]
 		}

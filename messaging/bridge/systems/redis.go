@@ -108,9 +108,9 @@ func streams(ctx context.Context, c redis.UniversalClient, pattern string) (foun
 	var mu sync.Mutex // guards found: the servers of a cluster are scanned concurrently
 	scan := func(ctx context.Context, c redis.UniversalClient) error {
 		names := c.ScanType(ctx, 0, begin, 1000, "stream").Iterator()
-		for names.Next(ctx) {
+		for name := range names.Vals(ctx) {
 			mu.Lock()
-			found = append(found, names.Val())
+			found = append(found, name)
 			mu.Unlock()
 		}
 		return names.Err()
