@@ -170,6 +170,7 @@ func TestBusyWritesWaitForTheirRound(t *testing.T) {
 			w.rounds.Start()
 			<-w.replies
 		}
+		synctest.Wait() // a client that is still awake sends all that is queued
 		w.pass(w.client.Queue, "b", "c")
 		synctest.Wait()
 		if len(w.replies) > 0 {
