@@ -8,6 +8,7 @@ import "slices"
 func cases() []*testCase {
 	var all []*testCase
 	all = append(all, xaddCases()...)
+	all = append(all, longCases()...)
 	all = append(all, tlsCases()...)
 	all = append(all, partitionCases()...)
 	all = append(all, stringCases()...)

@@ -33,6 +33,9 @@
 // The spread/... cases start clusters in which each partition is replicated on only some nodes. Because all nodes share this machine,
 // spread/grow reports not the measured rate but the rate at which the busiest node would saturate its CPU.
 //
+// The long/... cases send 3.2 million commands to a new server, so that cold entries move to disk
+// and snapshots are taken. Most other cases end before that.
+//
 // The pipeline/... cases send pipelines of 100 units, such as transactions, on one connection.
 // Each round also measures a reference: the same commands without MULTI or BLOCK.
 //

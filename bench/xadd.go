@@ -32,12 +32,7 @@ func xaddCases() []*testCase {
 	add(never, 50, 1, 1.2)
 	add(never, 50, 16, 1.2)
 	add(never, 50, 128, 1.2)
-	all = append(all, unsyncedCase(1, 0.9), unsyncedCase(16, 1.1), manyStreamsCase(),
-		longCase("16", "", 16, 1.6, "XADD s *"),
-		longCase("128", "", 128, 2.1, "XADD s *"),
-		longCase("maxlen", " with MAXLEN ~", 128, 2.1, "XADD s MAXLEN ~ 1000000 *"),
-		longCase("idmp", " with IDMP", 128, 1.6, "-r 1000000000 XADD s IDMP p __rand_int__ *"),
-		longCase("streams", " to 1,000 streams", 128, 1.6, "-r 1000 XADD s:__rand_int__ *"))
+	all = append(all, unsyncedCase(1, 0.9), unsyncedCase(16, 1.1), manyStreamsCase())
 	return append(all, largeEntryCase(1<<10, 1.5), largeEntryCase(4<<10, 1.5), largeEntryCase(16<<10, 1.6))
 }
 
@@ -49,25 +44,6 @@ func unsyncedCase(depth int, goal float64) *testCase {
 		mode:  always, peers: []kind{redisInMemory, bare},
 		metrics: []metric{{unit: "entries/s", goal: goal}},
 		measure: func(j *job) ([]float64, error) { return j.xadd(100, 50, depth) },
-	}
-}
-
-// longCase runs until cold entries move to disk, which the other cases end before. words has the options of
-// redis-benchmark, and the command up to its fields.
-func longCase(name, variant string, depth int, goal float64, words string) *testCase {
-	return &testCase{
-		name: "xadd/long/" + name, title: fmt.Sprintf("3.2 million XADDs of 100 B%s, 50 connections, depth %d, fsync always", variant, depth),
-		mode: always, peers: []kind{redis}, fresh: true,
-		metrics: []metric{{unit: "entries/s", goal: goal}},
-		measure: func(j *job) ([]float64, error) {
-			// The servers' defaults differ, and this is the most that Redis accepts.
-			if _, err := j.do("CONFIG", "SET", "stream-idmp-maxsize", "10000"); err != nil && name == "idmp" {
-				return nil, err
-			}
-			n := max(j.scaled(3_200_000)/depth, 1) * depth
-			rate, err := j.redisBenchmark(n, 50, depth, append(strings.Fields(words), "f", payload)...)
-			return []float64{rate}, err
-		},
 	}
 }
 
