@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"bytes"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -40,7 +41,19 @@ func (p Preloader) prefetcher(r Request, now int64) *Prefetcher {
 
 // Prefetches reports whether a write command may need entries that are on disk.
 func (c *Command) Prefetches(args [][]byte) bool {
-	return c.Prefetch != nil && (c.Name != "xadd" || len(args[2]) >= len("idmp") && args[2][0] > '9') // only options can trim
+	return c.Prefetch != nil && (c.Name != "xadd" || mayTrim(args))
+}
+
+// mayTrim reports whether an XADD may have an option other than a leading IDMP or IDMPAUTO, without parsing it.
+func mayTrim(args [][]byte) bool {
+	next := 2
+	switch {
+	case bytes.EqualFold(args[next], []byte("idmp")):
+		next += 3
+	case bytes.EqualFold(args[next], []byte("idmpauto")):
+		next += 2
+	}
+	return next < len(args) && len(args[next]) >= len("idmp") && args[next][0] > '9' // an ID begins with a digit, or is *
 }
 
 // Prefetcher tracks one pass over the on-disk stream entries that a command will need.
