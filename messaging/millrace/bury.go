@@ -3,6 +3,7 @@ package millrace
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/redis/go-redis/v9"
 
@@ -51,6 +52,9 @@ func (m *member) publishDeadLetter(ctx context.Context, d *messaging.Delivery, c
 	if err := m.checkRecording(ctx, r.topic); err != nil {
 		return err
 	}
+	if err := m.checkMayAck(ctx, r.topic); err != nil {
+		return err
+	}
 	s.DeadLetter = m.deadLetterTopic(r.topic)
 	deadLetter := messaging.Letter(d, s, cause)
 	deadLetter.ID += "." + r.id // two entries of another program may have the same ID
@@ -68,6 +72,19 @@ func (m *member) publishDeadLetter(ctx context.Context, d *messaging.Delivery, c
 		p.XAck(ctx, r.topic, m.s.Group, r.id)
 	})
 	return m.Failure(err)
+}
+
+// checkMayAck returns an error if a failed message would have to be acknowledged in a group with a history.
+// That would record it as done, and run the jobs that wait for it.
+func (m *member) checkMayAck(ctx context.Context, topic string) error {
+	if m.recording || !m.has.millrace {
+		return nil
+	}
+	settings, err := m.groupSettings(ctx, topic, m.s.Group)
+	if hasAny(settings, "HISTORY") {
+		return messaging.Permanent(fmt.Errorf("group %q of %q has a history, so its workers need the permission +xq.nack to dead-letter a message", m.s.Group, topic))
+	}
+	return err
 }
 
 // nack reports the last failure of a message. Attempts may have been made in this process, so it first

@@ -62,6 +62,32 @@ func TestUserOfTheManualPublishesAndConsumes(t *testing.T) {
 	}
 }
 
+func TestWorkerWithoutNackReportsNoFailureAsSuccess(t *testing.T) {
+	url, ctx := millracetest.Run(t).URL(), t.Context()
+	b := openAs(t, url, "~* +@all -xq.nack")
+	for topic, hasHistory := range map[string]bool{"plain": false, "recorded": true} {
+		must.OK(t, b.Publish(ctx, messaging.Message{Topic: topic, ID: "1"}))
+		source, err := b.Subscribe(ctx, messaging.Subscription{Topics: []string{topic}, Group: "g", DeadLetter: "failures", Lease: time.Minute})
+		must.OK(t, err)
+		defer source.Close()
+		if hasHistory {
+			must.OK(t, b.Client().Do(ctx, "XQ.ALTER", topic, "GROUP", "g", "HISTORY", 60_000).Err())
+		}
+		got, err := source.Receive(ctx, 1)
+		must.OK(t, err)
+		err = source.Bury(ctx, got[0], messaging.Permanent(errors.New("no")))
+		if refused := err != nil && strings.Contains(err.Error(), "+xq.nack"); refused != hasHistory {
+			t.Errorf("%s: Bury returned %v", topic, err)
+		}
+		if pending := b.Client().XPending(ctx, topic, "g").Val().Count == 1; pending != hasHistory {
+			t.Errorf("%s: the message is pending: %t", topic, pending)
+		}
+	}
+	if n := b.Client().XLen(ctx, "failures").Val(); n != 1 {
+		t.Errorf("got %d dead letters, want 1", n)
+	}
+}
+
 func TestDeniedTransactionWritesNothing(t *testing.T) {
 	url, ctx := millracetest.Run(t).URL(), t.Context()
 	for _, rule := range []string{"-multi", "-exec"} {
