@@ -31,7 +31,7 @@ func TestJobCommandsWithAFilter(t *testing.T) {
 		{"", 64, "job retry q 6-1 --filter type=mail", "cannot be combined"},
 		{"", 64, "job cancel q 6-1 --filter type=mail", "cannot be combined"},
 		{"ACL SETUSER ann on nopass ~q +@all -xrange", 1, "job cancel q --filter type=mail --yes --user ann", "NOPERM"},
-		{"XREADGROUP GROUP g d COUNT 1 STREAMS q >", 64, "job cancel q --filter type=mail", "cancels 3 jobs for all groups, and any jobs that wait for them without ALWAYS: pass --yes"},
+		{"XREADGROUP GROUP g d COUNT 1 STREAMS q >", 64, "job cancel q --filter type=mail", "cancels 3 jobs for all groups: pass --yes"},
 		{"", 0, "job cancel q --filter type=mail --yes", "Canceled 3 jobs."},
 		{"", 0, "job cancel q --filter type=mail", "Canceled 0 jobs."},
 		{"", 0, "job list q", "scheduled 2 waiting 1 running 4"},

@@ -104,6 +104,7 @@ func TestMissingPermissionIsNamed(t *testing.T) {
 func TestDurationOfASettingCanBeZero(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"XACK q g 1-1", 0, "group set q g --history 0 --backoff 0s,0s", "Changed"},
+		{"PING", 64, "group set q g --backoff 2m,1m", "the first backoff exceeds the longest"},
 		{"", 0, "job show q 1-1", "unknown"},
 		{"", 64, "group set q g --ack-wait 0", "at least"},
 		{"", 64, "group set q g --history 5", "with a unit"},

@@ -40,7 +40,7 @@ func TestBlockedJobEndsAWaitAndRunsOnlyByName(t *testing.T) {
 
 func TestJobCancelIncludesDependents(t *testing.T) {
 	playJobRows(t, []jobRow{
-		{workflow, 0, "job cancel q mail", "Canceled 1 job. Jobs that wait for a canceled job are canceled too"},
+		{workflow, 0, "job cancel q mail", "Canceled 1 job. This also cancels 2 dependent jobs (bill and ship)."},
 		{"", 4, "job wait q bill --timeout 1m", "state cancelled"},
 		{"", 0, "job show q bill --json", `"id": "", "group": "g", "state": "cancelled"`},
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/duration"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // settingFlags holds the flags for the settings of a stream or a group.
@@ -100,7 +101,13 @@ func parseSetting(o *queueopts.Option, i int, text string) ([]display.Text, erro
 	}
 	first, firstErr := parseSettingValue(o.Values[0], left)
 	second, secondErr := parseSettingValue(o.Values[1], right)
-	return []display.Text{first, second}, cmp.Or(firstErr, secondErr)
+	values, err := []display.Text{first, second}, cmp.Or(firstErr, secondErr)
+	if err == nil && o.Token == "BACKOFF" {
+		firstMs, _ := strconv.ParseInt(string(first), 10, 64) // parseSettingValue has formatted both
+		longestMs, _ := strconv.ParseInt(string(second), 10, 64)
+		err = plan.CheckBackoff(firstMs, longestMs)
+	}
+	return values, err
 }
 
 func parseSettingValue(v queueopts.Value, text string) (_ display.Text, err error) {

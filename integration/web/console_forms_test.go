@@ -267,6 +267,9 @@ func (u *formUser) submitsTwice(f consoleForm) {
 		u.t.Errorf("%s says %q, want %q", f.path, said, f.result)
 		return
 	}
+	if strings.Contains(u.Text(), "Nothing has been changed yet") {
+		u.t.Errorf("%s still shows its preview", f.path)
+	}
 	waittest.Until(u.t, "the change is logged", func() bool { return u.changes() > changes })
 	if n := u.changes() - changes; n != 1 {
 		u.t.Errorf("%s ran %d times", f.path, n)

@@ -209,7 +209,8 @@ func (a *Admin) awaitScheduled(ctx context.Context, r JobRef, j xqreply.Job, tim
 // CancelJobs cancels the unfinished ones among some jobs, given by their IDs or the names of their
 // schedules. It returns an error if there are others.
 func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (Done, error) {
-	r, err := a.planner(ctx).CancelJobs(stream, refs).Run() // naming the jobs confirms it
+	p := a.planner(ctx).CancelJobs(stream, refs)
+	r, err := p.Run() // naming the jobs confirms it
 	count, others := display.Count(r.Entries, "job", "jobs"), r.Left
 	switch {
 	case err != nil && r.Entries == 0:
@@ -219,7 +220,7 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (D
 	case len(others) > 0:
 		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
 	}
-	return done(r.Entries, "Canceled %s. %s", count, dependentsNote), nil
+	return done(r.Entries, "Canceled %s.%s", count, dependentsNote(p)), nil
 }
 
 // CancelMatches cancels the unfinished jobs that pass a filter now, after a confirmation.
@@ -244,9 +245,9 @@ func (a *Admin) CancelMatches(ctx context.Context, stream, group string, only *f
 	case p.Entries.N == 0:
 		return done(0, "Canceled 0 jobs."), nil
 	case canceled < p.Entries.N:
-		return done(canceled, "Canceled %s. Skipped %d that had finished or were replaced meanwhile. %s", count, p.Entries.N-canceled, dependentsNote), nil
+		return done(canceled, "Canceled %s. Skipped %d that had finished or were replaced meanwhile.%s", count, p.Entries.N-canceled, dependentsNote(p)), nil
 	}
-	return done(canceled, "Canceled %s. %s", count, dependentsNote), nil
+	return done(canceled, "Canceled %s.%s", count, dependentsNote(p)), nil
 }
 
 // RetryJobs retries the parked, retrying and returned ones among some jobs, and runs the blocked ones

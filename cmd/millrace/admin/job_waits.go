@@ -7,13 +7,19 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // maxShownDependencies limits the text of a job. JSON has all dependencies.
 const maxShownDependencies = 20
 
-// dependentsNote follows a cancellation. The server does not report whether any job waited.
-const dependentsNote = "Jobs that wait for a canceled job are canceled too, unless they have ALWAYS."
+// dependentsNote returns a sentence about the jobs that a cancellation has reached, with a leading space, or "".
+func dependentsNote(cancellation plan.Plan) string {
+	if len(cancellation.Warnings) == 0 {
+		return ""
+	}
+	return " This " + cancellation.Warnings[0] + "."
+}
 
 // Waits is what a scheduled job waits for.
 type Waits struct {

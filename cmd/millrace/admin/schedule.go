@@ -173,9 +173,10 @@ func (a *Admin) eachScheduled(ctx context.Context, stream string, f func(xq.Sche
 
 // CancelScheduled cancels a scheduled entry.
 func (a *Admin) CancelScheduled(ctx context.Context, stream, name string) (Done, error) {
-	r, err := a.planner(ctx).CancelSchedule(stream, name).Run() // naming the entry confirms it
+	p := a.planner(ctx).CancelSchedule(stream, name)
+	r, err := p.Run() // naming the entry confirms it
 	if err == nil && r.Entries == 0 {
 		err = fmt.Errorf("%q is not scheduled in stream %q; it may have been added already", name, stream)
 	}
-	return done(r.Entries, "Canceled %q. %s", name, dependentsNote), err
+	return done(r.Entries, "Canceled %q.%s", name, dependentsNote(p)), err
 }

@@ -194,7 +194,7 @@ var Group = Table{
 var Filter = &Option{Token: "FILTER", Level: feature.Rules, Label: "Filter", Separator: "=", Values: []Value{{
 	Name: "field", Kind: Text, Field: "Filter", API: "filter",
 	Flag: "filter", Usage: "deliver only entries that match `field=pattern`; can be repeated",
-	Input: Input{"filter", "Filters (field pattern ...)", "none", 0},
+	Input: Input{"filter", "Filters (field=pattern ...)", "none", 0},
 }, {
 	Name: "pattern", Kind: Text,
 }}}

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // queueOptions and retentionOptions describe the messages QueueSettings and Retention.
@@ -68,9 +69,9 @@ func (g *groups) UpdateSettings(ctx context.Context, r *millracev1.UpdateSetting
 	if err != nil {
 		return nil, err
 	}
-	// XQ.ALTER accepts this, and then always waits for the longest delay.
-	if first, longest := settings.GetBackoffFirstMs(), settings.GetBackoffLongestMs(); first > longest && longest >= 0 {
-		return nil, invalid(fmt.Sprintf("backoff_first_ms (%d) exceeds backoff_longest_ms (%d): lower the first, or raise the longest", first, longest))
+	first, longest := settings.GetBackoffFirstMs(), settings.GetBackoffLongestMs()
+	if err := plan.CheckBackoff(first, longest); err != nil && longest >= 0 {
+		return nil, invalid(fmt.Sprintf("backoff_first_ms (%d), backoff_longest_ms (%d): %v", first, longest, err))
 	}
 	err = g.alter(ctx, queueOptions, settings, r.Unset, r.Stream, "GROUP", r.Group)
 	err = withFieldNames(explainAckWait(err, r), queueOptions.fieldNames())

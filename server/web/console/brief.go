@@ -14,6 +14,7 @@ type brief struct {
 	Subject subject
 	// Lag and Oldest are the maximums over the stream's groups. They are lower bounds if the report omits some groups.
 	Lag, Oldest string
+	Worst       groupRow      // the first of the groups with the worst status; zero if none needs attention
 	WithDay     bool          // whether the list has a column for Day
 	Day         template.HTML // sparkline of the entries added in the last day; "" if unknown
 }
@@ -24,7 +25,11 @@ func briefly(s overview.Stream) brief {
 		return b
 	}
 	var most overview.Group
-	for _, g := range s.Groups {
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		if status := statusOf(g); status > max(b.Worst.Status, groupUnread) {
+			b.Worst = groupRow{b.Subject.To(g.Name), g, status}
+		}
 		most.Lag, most.Behind, most.Stuck = max(most.Lag, g.Lag), max(most.Behind, g.Behind), max(most.Stuck, g.Stuck)
 	}
 	b.Lag, b.Oldest = display.Number(most.Lag), oldest(most.Behind, most.Stuck)

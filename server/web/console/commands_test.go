@@ -67,7 +67,7 @@ func TestConsoleCompletesHalfABackoff(t *testing.T) {
 	c.Must(t, "XGROUP CREATE s g 0 MKSTREAM")
 	for form, want := range map[string]string{
 		"first=120": "BACKOFF 120000 120000", "first=5": "BACKOFF 5000 60000", "longest=0.5": "BACKOFF 500 500",
-		"first=120&longest=60": "the initial backoff exceeds the max backoff",
+		"first=120&longest=60": "the first backoff exceeds the longest",
 	} {
 		r.Shows("/stream?key=s&group=g&wait=30&"+form, want)
 	}

@@ -55,11 +55,13 @@ func (r *request) seek(p subject, position streams.ID) (string, error) {
 		_, err = r.apply(seek, "Redeliver "+seek.Replayed.String()+of, "Redeliver "+seek.Replayed.String())
 		return "Reset the position of " + p.Group.String() + ": " + seek.Replayed.String() + " will be redelivered.", err
 	}
-	_, err = r.apply(seek, "Skip "+seek.Entries.Of("undelivered entry", "undelivered entries")+of, "Skip "+seek.Entries.String())
+	andReplay, andReplayed := "", ""
 	if seek.Replayed.N > 0 {
-		return "Skipped " + seek.Entries.String() + ", and " + seek.Replayed.String() + " will be redelivered.", err
+		andReplay, andReplayed = " and redeliver "+seek.Replayed.String(), ", and "+seek.Replayed.String()+" will be redelivered"
 	}
-	return "Skipped " + seek.Entries.String() + ".", err
+	text := "Skip " + seek.Entries.Of("undelivered entry", "undelivered entries") + andReplay + of
+	_, err = r.apply(seek, text, "Skip "+seek.Entries.String()+andReplay)
+	return "Skipped " + seek.Entries.String() + andReplayed + ".", err
 }
 
 func pauseGroup(r *request, p subject) (string, error) {

@@ -36,7 +36,7 @@ func TestConsoleShowsAndRunsABlockedJob(t *testing.T) {
 	c.Must(t, "ACL SETUSER guest -xq.retry")
 	r.Says(p.Reader(t, "guest:x").Open(jobPath+"ship", nil), "Run anyway", false)
 
-	r.Submits("/job/cancel?key=s&group=g", "id=ship", "and any jobs that wait for it without ALWAYS")
+	r.Submits("/job/cancel?key=s&group=g", "id=<hr>mail", "This also cancels 1 dependent job (ship).")
 	r.Submits("/job/retry?key=s&group=g", "all=scheduled", "Retried 0 jobs.")
 	r.Submits("/job/retry?key=s&group=g", "id=ship", "Failed")
 	r.Submits("/job/retry?key=s&group=g", "id=ship&anyway=1", "without its failed dependencies?")

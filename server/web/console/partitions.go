@@ -11,10 +11,11 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// reshards reports whether a partition has slots that can be migrated. A standby takes its partitions from its primary.
+// reshards reports whether a partition has slots that can be migrated now. A standby takes its partitions from its primary.
 func (n *nodes) reshards(l overview.Leader) bool {
 	role := n.Archive().Role
-	return !n.Standalone && (role == "" || role == "leads") && l.Slots != ""
+	lacksQuorum := slices.ContainsFunc(n.Findings, func(f overview.Finding) bool { return f.Kind == overview.Leaderless })
+	return !n.Standalone && !lacksQuorum && (role == "" || role == "leads") && l.Slots != ""
 }
 
 // Splits reports whether the page offers to split a partition.

@@ -15,6 +15,7 @@ func TestSplitAndMergeAreOfferedOnlyWhereTheyCanWork(t *testing.T) {
 		{"a cluster", func(*nodes) {}, true, true},
 		{"a primary", func(n *nodes) { n.Nodes[0].Archive.Role = "leads" }, true, true},
 		{"a standby", func(n *nodes) { n.Nodes[0].Archive.Role = "follows" }, false, false},
+		{"no quorum", func(n *nodes) { n.Findings = []overview.Finding{{Kind: overview.Leaderless}} }, false, false},
 		{"a standalone node", func(n *nodes) { n.Standalone = true }, false, false},
 		{"no other partition has slots", func(n *nodes) { n.Leaders[0].Slots = "" }, true, false},
 		{"the partition has no slots", func(n *nodes) { n.Leaders[1].Slots = "" }, false, false},

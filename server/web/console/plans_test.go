@@ -59,7 +59,7 @@ func TestConsoleAsksBeforeASettingLosesJobs(t *testing.T) {
 	c, r := backlog(t, " DEADLETTER 5 {s}.dead")
 	c.Expect(t, "XQ.SET s MAXLEN 0 ACKED\nXADD rows * k 1\nXQ.SET rows COMPACTBY k")
 	const policy, edit = "/group/policy?key=s&group=g", "was=wait%3D1&wait=1&"
-	asks(t, r, policy, edit+"filter=type+mial", "can skip up to 10 entries", "lets retention delete them", "FILTER type mial")
+	asks(t, r, policy, edit+"filter=type%3Dmial", "can skip up to 10 entries", "lets retention delete them", "FILTER type mial")
 	asks(t, r, policy, edit+"expire=1", "dead-letters up to 10 unfinished jobs")
 	asks(t, r, "/stream/keep?key=rows", "was=&entries=100", "keys that rarely change lose their values")
 	c.Expect(t, "XLEN s => ^10$")
@@ -80,6 +80,12 @@ func TestConsoleSeeksAsConfirmed(t *testing.T) {
 	r.Submits("/group/skip?key=s&group=g", skip, "Skipped 1 entry.")
 	r.Submits("/stream/trim?key=s", trim, "Trimmed 2 entries.")
 	c.Expect(t, "XINFO GROUPS s => lag 50")
+}
+
+func TestConsoleNamesBothEffectsOfASeek(t *testing.T) {
+	c, r := backlog(t, " PRIORITYBY p")
+	c.Expect(t, "XADD s 1700000000000 p 99\nXREADGROUP GROUP g ann COUNT 1 STREAMS s >\nXACK s g 1700000000000-0 => 1")
+	asks(t, r, "/group/move?key=s&group=g", "at=2022-01-01T00:00", "10 entries and redeliver up to 1 entry</button>")
 }
 
 func TestConsoleOffersToCancelAFailingJob(t *testing.T) {
@@ -111,8 +117,9 @@ func TestConsoleShowsBlockedJobsAndHeldRetention(t *testing.T) {
 		for _, path := range []string{"/groups", "/stream?key=s", queuePath} {
 			waittest.Until(t, path+" shows "+status, func() bool { return strings.Contains(r.Open(path, nil), ">"+status+"<") })
 		}
+		waittest.Until(t, "/streams shows "+status, func() bool { return strings.Contains(r.Open("/streams", nil), ">"+status+": <") })
 	}
 	everywhere("Holds retention")
-	r.Submits("/stream/trim?key=s", asks(t, r, "/stream/trim?key=s", "keep=0", "blocks the jobs that wait"), "Trimmed 2 entries.")
+	r.Submits("/stream/trim?key=s", asks(t, r, "/stream/trim?key=s", "keep=0", "loses up to 2 unfinished jobs", "blocks the jobs that wait"), "Trimmed 2 entries.")
 	everywhere("Blocked jobs")
 }

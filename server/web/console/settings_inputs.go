@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
+	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/numeral"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // input is a field of the policy form or the retention form.
@@ -39,7 +40,7 @@ func (p policy) fields() url.Values {
 			switch name, text := v.Input.Name, string(p.value(option[0], i)); {
 			case name == "":
 			case o == queueopts.Filter:
-				term := formatCommand([]string{string(option[1]), string(option[2])})
+				term := formatTerm(string(option[1]), string(option[2]))
 				form.Set(name, strings.TrimPrefix(form.Get(name)+" "+term, " "))
 			case v.Kind == queueopts.Switch:
 				form.Set(name, "on")
@@ -60,13 +61,8 @@ func settingsIn(table queueopts.Table, form url.Values) (all []display.Text, err
 	for _, o := range table {
 		switch {
 		case o == queueopts.Filter:
-			terms, invalid := split(strings.TrimSpace(form.Get(o.Values[0].Input.Name)))
-			if invalid != nil || len(terms)%2 != 0 {
-				return nil, cmp.Or(err, errors.New("enter each filter as a field and a pattern, such as: type order.*"))
-			}
-			for term := range slices.Chunk(terms, 2) {
-				all = append(all, "FILTER", display.Text(term[0]), display.Text(term[1]))
-			}
+			filters, invalid := parseFilters(form.Get(o.Values[0].Input.Name))
+			all, err = append(all, filters...), cmp.Or(err, invalid)
 		case filled(o.Values[0]), o.Token == "BACKOFF" && filled(o.Values[1]):
 			all = append(all, display.Text(o.Token))
 			for _, v := range o.Arguments() {
@@ -82,18 +78,41 @@ func settingsIn(table queueopts.Table, form url.Values) (all []display.Text, err
 	return all, err
 }
 
+// termSyntax matches the first field=pattern of a text. Either part may be quoted as in redis-cli.
+var termSyntax = regexp.MustCompile(`^("(?:\\.|[^"\\])*"|[^\s"=]+)=("(?:\\.|[^"\\])*"|[^\s"]*)(?:\s+|$)`)
+
+// parseFilters converts terms such as type=mail to FILTER options.
+func parseFilters(text string) (options []display.Text, _ error) {
+	for text = strings.TrimSpace(text); text != ""; {
+		term := termSyntax.FindStringSubmatch(text)
+		if term == nil {
+			return nil, errors.New(`enter each filter as field=pattern, and separate them with spaces, such as: type=order.* city="New York"`)
+		}
+		options, text = append(options, "FILTER", parseName(term[1]), parseName(term[2])), text[len(term[0]):]
+	}
+	return options, nil
+}
+
+// formatTerm is the inverse of parseFilters, for one term.
+func formatTerm(field, pattern string) string {
+	if strings.Contains(field, "=") {
+		return quote([]byte(field)) + "=" + quoted(pattern)
+	}
+	return quoted(field) + "=" + quoted(pattern)
+}
+
 // orderBackoff adjusts the default of one backoff to the other, so that the first does not exceed the longest.
 func orderBackoff(first, longest *display.Text, o *queueopts.Option, filled func(queueopts.Value) bool) error {
 	firstMs, _ := strconv.ParseInt(string(*first), 10, 64) // parseInput has formatted both
 	longestMs, _ := strconv.ParseInt(string(*longest), 10, 64)
-	switch {
-	case firstMs <= longestMs:
+	switch err := plan.CheckBackoff(firstMs, longestMs); {
+	case err == nil:
 	case !filled(o.Values[1]):
 		*longest = *first
 	case !filled(o.Values[0]):
 		*first = *longest
 	default:
-		return errors.New("the initial backoff exceeds the max backoff: lower the first, or raise the second")
+		return err
 	}
 	return nil
 }

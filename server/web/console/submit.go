@@ -65,7 +65,7 @@ func (c *Console) submit(handle func(http.ResponseWriter, *request)) http.Handle
 			handle(w, req)
 		case epoch != c.epoch:
 			_ = req.conn.Close() // nothing was sent
-			c.refuse(w, r, "Not submitted: the node has restarted since this page was loaded. Check whether the change is still needed, and submit it again.")
+			c.refuse(w, r, "Not submitted: the node has restarted since this page was loaded, or another node has served the page. Check whether the change is still needed, and submit it again.")
 		default:
 			c.runOnce(w, req, handle)
 		}

@@ -10,7 +10,7 @@
 //  4. A seek, a trim or a selection that is planned again within its Bound spares the entries that
 //     were added since. Settings, and the deletion of a stream or group, apply to those too.
 //
-// The API cannot ask, so it uses only CheckTime, which needs no command.
+// The API cannot ask, so it uses only CheckTime and CheckBackoff, which need no command.
 //
 // Imported by the command line, the console and the API.
 package plan

@@ -13,8 +13,6 @@ import (
 
 // A cancellation follows its jobs: if one was added from its schedule or redriven, XQ.ABORT gets its current ID.
 
-const unlessAlways = " without ALWAYS"
-
 // CancelJobs plans to cancel jobs for all groups. refs are their IDs, or the names of their schedules.
 func (c Planner) CancelJobs(stream string, refs []string) Plan {
 	refs = slices.Compact(slices.Sorted(slices.Values(refs)))
@@ -54,7 +52,8 @@ func (c Planner) cancellation(stream string, names, ids []string) Plan {
 	n := len(names) + len(ids)
 	p.Entries, p.Grown = Count{N: n}, c.exceeds(n)
 	if n > 0 {
-		p.affect("cancels " + p.Entries.Of("job", "jobs") + " for all groups, and any jobs that wait for " + display.Plural(n, "it", "them") + unlessAlways)
+		p.affect("cancels " + p.Entries.Of("job", "jobs") + " for all groups")
+		p.warn(c.canceledToo(stream, slices.Concat(names, ids)))
 	}
 	return p
 }
@@ -63,6 +62,29 @@ func (c Planner) cancellation(stream string, names, ids []string) Plan {
 func (c Planner) CancelSchedule(stream, name string) Plan {
 	p := c.sending([]string{"XQ.CANCEL", stream, name})
 	p.Entries = Count{N: 1}
-	p.affect("cancels the scheduled entry, and any jobs that wait for it" + unlessAlways)
+	p.affect("cancels the scheduled entry")
+	p.warn(c.canceledToo(stream, []string{name}))
 	return p
+}
+
+// namedDependents is the number of dependents that a warning names.
+const namedDependents = 5
+
+// canceledToo returns the warning about the jobs that wait for canceled ones, or "" if there are none.
+func (c Planner) canceledToo(stream string, refs []string) string {
+	names, err := c.Client.Dependents(stream, refs)
+	if err != nil { // the user may lack a permission
+		return "also cancels any dependent jobs without ALWAYS"
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	var shown []string
+	for _, name := range names[:min(len(names), namedDependents)] {
+		shown = append(shown, display.Text(name).Short())
+	}
+	if more := len(names) - len(shown); more > 0 {
+		shown = append(shown, display.Number(int64(more))+" more")
+	}
+	return "also cancels " + display.Count(len(names), "dependent job", "dependent jobs") + " (" + display.And(shown) + ")"
 }

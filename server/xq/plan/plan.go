@@ -143,10 +143,17 @@ func inBatches(ids []string, words ...string) (commands [][]string) {
 
 // limit lowers an ID to the confirmed bound, if there is one.
 func (c Planner) limit(last streams.ID) streams.ID {
-	if c.Within != nil && c.Within.Last.Less(last) {
-		return c.Within.Last
+	if c.Within == nil {
+		return last
 	}
-	return last
+	return lower(last, c.Within.Last)
+}
+
+func lower(a, b streams.ID) streams.ID {
+	if b.Less(a) {
+		return b
+	}
+	return a
 }
 
 // exceeds reports whether a number of entries is more than the user has confirmed.

@@ -286,6 +286,28 @@ func TestTrimsAndDeletionsCountExactly(t *testing.T) {
 	})
 }
 
+func TestTrimWarnsOfUnfinishedEntries(t *testing.T) {
+	onEachQueue(t, func(n node, fresh func() queue) {
+		for _, index := range []int{1, 9, 17} {
+			q := fresh()
+			q.delivered = q.delivered[len(q.delivered)-7:] // without the parked ones
+			lost := len(slices.DeleteFunc(slices.Clone(q.ids[:index]), func(id string) bool {
+				return slices.Contains(q.delivered, id) || !slices.Contains(q.wanted, id)
+			}))
+			planned := plan.Count{AtMost: true}
+			if warnings := n.planned(n.TrimBefore("q", idOf(q.ids[index]))).Warnings; warnings != nil {
+				must.Get(fmt.Sscanf(warnings[0], "loses up to %d", &planned.N))(n.T)
+			}
+			n.agrees("lose", planned, lost)
+		}
+		n.says(n.planned(n.TrimTo("q", 0)), "loses up to", true)
+		if strings.HasSuffix(n.Name(), "stream/queue") {
+			n.says(n.planned(n.TrimTo("q", 11)), "loses", false)
+			n.says(n.planned(n.TrimTo("q", 10)), "loses up to 1 unfinished job", true)
+		}
+	})
+}
+
 func TestFilterCountsWhatItSkips(t *testing.T) {
 	onEachQueue(t, func(n node, fresh func() queue) {
 		for _, pattern := range []string{"mial", "sms", "*"} {
@@ -418,6 +440,34 @@ func TestFirstGroupCanReleaseEntriesToRetention(t *testing.T) {
 	n.says(p, "lets retention delete up to 3 entries", true)
 	n.run(p)
 	waittest.Until(t, "the entries are deleted", func() bool { return n.length() == 0 })
+}
+
+func TestCancellationNamesItsDependents(t *testing.T) {
+	n := start(t)
+	n.c.Expect(t, `XGROUP CREATE q g 0 MKSTREAM
+		XQ.SET q GROUP g ACKWAIT 900000 HISTORY 900000
+		XQ.SCHEDULE q done AFTER g 0 * f v
+		XQ.SCHEDULE q a AFTER g 0 * f v
+		XQ.SCHEDULE q later IN 900000 * f v
+		XQ.SCHEDULE q b AFTER g 2 a done * f v
+		XQ.SCHEDULE q c AFTER g 2 b later * f v
+		XQ.SCHEDULE q always AFTER g 2 a later ALWAYS * f v
+		XQ.SCHEDULE q spared AFTER g 1 always * f v`)
+	waittest.Until(t, "two jobs are added", func() bool { return n.length() == 2 })
+	done, a := n.finish(1)[0], must.Get(n.Client.NamedJob("q", "g", "a"))(t).ID
+	n.says(n.CancelJobs("q", []string{done, "c"}), "dependent", false)
+	n.says(n.CancelJobs("q", []string{"a", "b"}), "also cancels 1 dependent job (c)", true)
+	n.says(n.CancelSchedule("q", "later"), "also cancels 1 dependent job (c)", true)
+	p := n.CancelJobs("q", []string{a})
+	n.says(p, "also cancels 2 dependent jobs (b and c)", true)
+	n.run(p)
+	state := func(name string) string { return must.Get(n.Client.NamedJob("q", "g", name))(t).State }
+	waittest.Until(t, "b and c are canceled", func() bool { return state("b") == "cancelled" && state("c") == "cancelled" })
+	if got := state("spared"); got != "scheduled" {
+		t.Errorf("a job after ALWAYS is %s, want scheduled", got)
+	}
+	n.must("ACL SETUSER default -xq.jobs")
+	n.says(n.CancelSchedule("q", "later"), "also cancels any dependent jobs", true)
 }
 
 func TestPlansWarnOfTheJobsThatTheyBlock(t *testing.T) {

@@ -39,6 +39,15 @@ func (c Planner) Settings(command []string) (Plan, error) {
 	return p, err
 }
 
+// CheckBackoff rejects a first retry delay above the longest, in ms. The server accepts that, and then
+// always waits for the longest.
+func CheckBackoff(first, longest int64) error {
+	if first <= longest {
+		return nil
+	}
+	return errors.New("the first backoff exceeds the longest: lower the first, or raise the longest")
+}
+
 // NewStream returns the warnings about the settings of a stream that does not exist yet.
 func (c Planner) NewStream(settings []display.Text) Plan {
 	p := c.sending()

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -44,8 +45,60 @@ func (c Planner) trim(s *overview.Stream, n int, by, limit string) Plan {
 	p := c.sending([]string{"XTRIM", string(s.Name), by, limit})
 	p.Entries, p.Kept = Count{N: n}, int(s.Length)-n
 	p.affect("deletes " + display.Number(int64(n)) + " of " + display.Count(int(s.Length), "entry", "entries"))
+	finished := 0
+	if by == "MINID" || s.Topic == nil { // otherwise the deleted entries are not the oldest of all
+		finished = c.countFinished(s)
+	}
+	p.warn(deletesUnfinished(s, n-finished))
 	p.warn(blocks(s.Dependents))
 	return p
+}
+
+// countFinished returns a lower bound on the number of entries that precede all unfinished ones.
+func (c Planner) countFinished(s *overview.Stream) int {
+	stream, last := string(s.Name), streams.MaxID
+	positions, err := c.Client.Do("XINFO", "GROUPS", stream).Slice()
+	var oldest [][]any
+	for _, position := range positions {
+		f := redisconn.FieldsOf(position)
+		if g := s.Group(f.Text("name")); g == nil || g.Lag > 0 {
+			last = lower(last, parseID(f.Text("last-delivered-id")))
+		}
+		if f.Int("pending") > 0 {
+			oldest = append(oldest, []any{"XPENDING", stream, f.Text("name"), "-", "+", 1})
+		}
+	}
+	for _, reply := range c.Client.ReadAll(oldest) {
+		rows, failed := reply.Slice()
+		err = cmp.Or(err, failed)
+		for _, row := range rows {
+			id, _ := redisconn.Entry(row)
+			before, _ := parseID(id).Prev()
+			last = lower(last, before)
+		}
+	}
+	n, failed := c.count(stream, streams.ID{}, last)
+	if err != nil || failed != nil { // the user may lack a permission
+		return 0
+	}
+	return n
+}
+
+// deletesUnfinished returns the warning for the deletion of n entries that groups may not have finished.
+func deletesUnfinished(s *overview.Stream, n int) string {
+	all, hasJobs := 0, false
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		all += unfinished(g)
+		hasJobs = hasJobs || (g.IsQueue() && unfinished(g) > 0)
+	}
+	switch n = min(n, all); {
+	case n <= 0:
+		return ""
+	case hasJobs:
+		return "loses " + atMost(n).Of("unfinished job", "unfinished jobs")
+	}
+	return "loses " + atMost(n).String() + " that a group has not acknowledged"
 }
 
 // beyondMaxLen returns the number of entries that XTRIM MAXLEN would delete.
