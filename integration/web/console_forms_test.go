@@ -22,6 +22,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // consoleForm is a form with what a user enters. KEY stands for a name that is unique to the row.
@@ -105,15 +106,12 @@ var scriptedForms = []consoleForm{
 
 // otherForms have no row in a table, for the given reason.
 var otherForms = map[string]string{
-	"/login":        "every row submits it",
-	"/logout":       "see TestConsoleUsers; repeating it has no effect",
-	"/nodes/cancel": "shown only during a slot migration; it has no input",
-	"/nodes/place":  "shown only during a rebalancing; it has no input",
-	"/nodes/keep":   "shown only during a removal; it has no input",
+	"/login":  "every row submits it",
+	"/logout": "see TestConsoleUsers; repeating it has no effect",
 }
 
 func TestEveryConsoleFormHasABrowserTest(t *testing.T) {
-	tested := slices.Concat(nodeForms, scriptedForms, clusterForms)
+	tested := slices.Concat(nodeForms, scriptedForms, clusterForms, cancelingForms)
 	for file, route := range map[string]string{"action.go": `\t"(/[^"]+)": `, "console.go": `"POST (/[^"]+)"`} {
 		source, err := os.ReadFile("../../server/web/console/" + file)
 		must.OK(t, err)
@@ -191,6 +189,52 @@ func TestConsoleClusterFormsRunOnce(t *testing.T) {
 	node.Own(t, waiting, err)
 	requireLogin(t, c.Nodes[0].Server)
 	tryForms(t, c.Nodes[0].Server, clusterForms, (*formUser).submitsTwice, "ADDR", c.Nodes[1].Addr, "JOINER", joiner)
+}
+
+// These operations cannot finish, because the node DOWN is down. It has a replica of partition 2, and none of partition 1.
+var cancelingForms = []consoleForm{
+	{path: "/nodes/cancel", page: "/nodes", setup: "MILLRACE SPLIT 2", result: "Canceled the slot migration"},
+	{path: "/nodes/place", page: "/nodes", setup: "MILLRACE PLACE 1 FIRST SECOND DOWN", result: "Partition 1 is pinned"},
+	{path: "/nodes/keep", page: "/nodes", result: "Canceled the removal"},
+}
+
+func TestConsoleCancelingFormsRunOnce(t *testing.T) {
+	node.Trial(t)
+	t.Parallel()
+	c := node.NewCluster(t, "--partitions", "3")
+	first := c.Nodes[0]
+	fourth := node.NewServer(t, t.TempDir(), "--cluster-addr", ports.Reserve(t), "--cluster-secret", "s", "--join", c.Nodes[1].Args[len(c.Nodes[1].Args)-1])
+	var report overview.Report
+	await := func(what string, holds func() bool) {
+		waittest.Until(t, what, func() bool {
+			report = overview.Report{}
+			return json.Unmarshal([]byte(node.MustDo(t, first.Client(), "MILLRACE", "OVERVIEW").(string)), &report) == nil && holds()
+		})
+	}
+	nodeAt := func(addr string) (found overview.Node) {
+		if i := slices.IndexFunc(report.Nodes, func(n overview.Node) bool { return n.Addr == addr }); i >= 0 {
+			found = report.Nodes[i]
+		}
+		return found
+	}
+	await("the fourth node has joined", func() bool { return nodeAt(fourth.Addr).State == "up" })
+	names := []string{"FIRST", nodeAt(first.Addr).ID, "SECOND", nodeAt(c.Nodes[1].Addr).ID, "THIRD", nodeAt(c.Nodes[2].Addr).ID, "DOWN", nodeAt(fourth.Addr).ID}
+	runAll(t, first.Client(), strings.NewReplacer(names...).Replace("MILLRACE PLACE 1 FIRST SECOND THIRD; MILLRACE PLACE 2 FIRST SECOND DOWN"))
+	await("the partitions are placed", func() bool {
+		return !slices.ContainsFunc(report.Leaders[1:], func(l overview.Leader) bool { return !l.Pinned || l.Moves != nil || len(l.Voters) != 3 })
+	})
+	fourth.Kill()
+	await("the fourth node is down", func() bool { return nodeAt(fourth.Addr).State == "down" })
+	requireLogin(t, first.Server)
+	tryForms(t, first.Server, cancelingForms[:2], (*formUser).submitsTwice, names...)
+
+	operator := first.ClientAs("default", "x")
+	runAll(t, operator, strings.NewReplacer(names...).Replace(cancelingForms[1].setup))
+	var removal sync.WaitGroup // it replies only when the node has left
+	defer removal.Wait()
+	defer operator.Close()
+	removal.Go(func() { operator.Do(t.Context(), "MILLRACE", "REMOVE", nodeAt(c.Nodes[2].Addr).ID) })
+	tryForms(t, first.Server, cancelingForms[2:], (*formUser).submitsTwice)
 }
 
 // formUser tries forms in a browser, as a user with a password.
