@@ -46,7 +46,7 @@ var settingsSteps = []apiStep{
 	{setSettings, `{"settings": {"backoff_longest_ms": 5000}}`, 400, `"backoff_longest_ms needs ack_wait_ms`},
 	{setSettings, `{"settings": {"ack_wait_ms": 100, "backoff_first_ms": 6, "backoff_longest_ms": 5}}`, 400, "(6), backoff_longest_ms (5): the first backoff exceeds"},
 	{setSettings, `{"settings": {"ack_wait_ms": 100, "backoff_first_ms": 60001}}`, 400, "backoff_longest_ms (60000): the first backoff exceeds"},
-	{setSettings, `{"settings": {"ack_wait_ms": 100, "backoff_longest_ms": 999}}`, 400, "backoff_first_ms (1000) exceeds"},
+	{setSettings, `{"settings": {"ack_wait_ms": 100, "backoff_longest_ms": 999}}`, 400, "backoff_first_ms (1000), backoff_longest_ms (999)"},
 	{setSettings, `{"settings": {"ack_wait_ms": 0}}`, 400, "ack_wait_ms is from 100"},
 	{setSettings, `{"settings": {"ack_wait_ms": 60000, "max_deliveries": 3}}`, 200, ""},
 	{getSettings, "", 200, `{"ack_wait_ms": 60000, "max_deliveries": 3, "dead_letter_stream": "{@}.dead", "filter": []}`},
