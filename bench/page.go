@@ -4,10 +4,8 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,8 +39,7 @@ const method = `- **Equal durability.** Unless a row says otherwise, each server
   RabbitMQ deletes acknowledged messages; Millrace keeps them in the stream.
 `
 
-// handWritten is the heading from which writePage leaves the page unchanged.
-const handWritten = "\n## Other measurements\n"
+const further = "\n[Further measurements](../bench/README.md) cover long pipelines, client libraries, partitions, faults and more.\n"
 
 // printReport prints the user-facing report, formatted for a terminal.
 func (b *bench) printReport(to io.Writer, results []*result) error {
@@ -59,11 +56,6 @@ func (b *bench) printReport(to io.Writer, results []*result) error {
 
 // writePage writes the user-facing report to benchmarks.md in dir, together with a chart.
 func (b *bench) writePage(dir string, results []*result) error {
-	path := filepath.Join(dir, "benchmarks.md")
-	old, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
 	var w bytes.Buffer
 	fmt.Fprintf(&w, "# Benchmarks\n\n%s\n\n%s\n![The ratios of the tables below](benchmarks.svg)\n", b.machine(), howToRead)
 	var all []finding
@@ -77,13 +69,11 @@ func (b *bench) writePage(dir string, results []*result) error {
 	}
 	fmt.Fprintf(&w, "\n## Method\n\n%s\n`go run ./bench` repeats the run on your machine, against the `redis-server`, `valkey-server`, `nats-server` (2.12 or "+
 		"later) and\n`rabbitmq-server` (4 or later) in `PATH`. The tables above are from %s, with `-rounds %d -write docs`.\n", method, time.Now().UTC().Format(time.DateOnly), b.rounds)
-	if i := bytes.Index(old, []byte(handWritten)); i >= 0 {
-		w.Write(old[i:])
-	}
+	w.WriteString(further)
 	if err := writePlot(filepath.Join(dir, "benchmarks.svg"), all); err != nil {
 		return err
 	}
-	return os.WriteFile(path, w.Bytes(), 0o644)
+	return os.WriteFile(filepath.Join(dir, "benchmarks.md"), w.Bytes(), 0o644)
 }
 
 // machine describes the hardware and the versions of the baseline servers.

@@ -18,7 +18,7 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// The code of docs/moving/locks.md begins here.
+// The code of docs/moving/libraries.md begins here.
 
 // lock acquires the lock for ttl and returns the token that releases it.
 // ok is false if another client holds the lock.
@@ -46,21 +46,21 @@ func unlock(ctx context.Context, rdb *redis.Client, name, token string) (bool, e
 	return n == 1, err
 }
 
-// The code of docs/moving/locks.md ends here.
+// The code of docs/moving/libraries.md ends here.
 
 func TestLocksPageShowsTheCodeTested(t *testing.T) {
 	source, err := os.ReadFile("locks_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../docs/moving/locks.md")
+	page, err := os.ReadFile("../docs/moving/libraries.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, code, _ := strings.Cut(string(source), "begins here.\n\n")
 	code, _, found := strings.Cut(code, "\n// The code of")
 	if !found || !strings.Contains(string(page), "```go\n"+code+"```\n") {
-		t.Error("docs/moving/locks.md does not show the code of locks_test.go")
+		t.Error("docs/moving/libraries.md does not show the code of locks_test.go")
 	}
 }
 

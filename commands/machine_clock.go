@@ -7,7 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 )
 
-// A step of the partition's clock preserves durations, such as leases, and points in time, such as deadlines. docs/run/clocks.md
+// A step of the partition's clock preserves durations, such as leases, and points in time, such as deadlines. docs/run/cluster.md
 // lists every stored time. A new one must be added there, and converted here.
 
 // CronHorizon returns the argument for a StepClock that is applied by the given time: the next occurrence of each cron rule after

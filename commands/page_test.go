@@ -12,7 +12,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
-	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
@@ -110,7 +109,7 @@ See also [Millrace-specific commands](own-commands.md) and [unsupported commands
 const pageMissing = `# Differences from Redis
 
 Applications written for Redis 7.4 run unchanged on Millrace, unless they depend on something on this page.
-[Job queue](job-queues.md) and [lock](locks.md) libraries have been tested. go-redis before 9.2 may [need a setting](../run/clients.md#older-client-libraries).
+[Job queue](libraries.md#job-queues) and [lock](libraries.md#locks-and-rate-limits) libraries have been tested. go-redis before 9.2 may [need a setting](../run/clients.md#older-client-libraries).
 
 ## Missing commands
 
@@ -130,20 +129,18 @@ its ` + "`command`" + `. Startup warnings list the differences; ` + "`millrace c
 - listens only on 127.0.0.1 unless ` + "`bind`" + ` is set, except in the container image;
 - runs in the foreground and logs to standard error;
 - persists all data, regardless of ` + "`save` and `appendonly`" + `. It does not load dump.rdb: [import](data.md) the file;
-- does not evict keys or load modules, and cannot run as a Redis replica or Redis Cluster node. SENTINEL is served on [its own port](../run/sentinel.md).
+- cannot run as a Redis replica or Redis Cluster node. SENTINEL is served on [its own port](../run/clients.md#sentinel).
 
-## Durability
+## Durability and memory
 
 An acknowledged write is [fsynced to disk](../reference/guarantees.md) by default. ` + "`CONFIG SET appendonly no`" + ` has no effect.
-
-## Memory
 
 Keys are never evicted. Above ` + "`maxmemory`" + `, commands that may use more memory fail with OOM, so a cache must set TTLs. DEL, FLUSHALL and XTRIM
 always free memory in the background.
 
 ## How scripts run
 
-- Clients wait while a script runs, and never receive BUSY. A script fails after 1,000,000,000 interpreter steps.
+- Clients wait while a script runs, and never receive BUSY. A script fails at its [step limit](../reference/limits.md#scripts-and-users).
 - TIME, RANDOMKEY and math.random return the same values on every replica, and os.clock is derived from the step count.
 - Server commands return only what is identical on all nodes: INFO and COMMAND are abridged, MEMORY USAGE is estimated from the value alone,
   and PUBSUB NUMSUB always returns 1, because a script cannot see whether a channel has subscribers.
@@ -151,10 +148,10 @@ always free memory in the background.
 - With multiple partitions, a script can access only keys in the partition of its first key, and its KEYS, SCAN and DBSIZE cover only
   that partition. Other partitions are not blocked.
 
-## Blocked clients
+## Command ordering
 
-A blocked XREAD can get the entries of several XADDs in one reply. If a script adds the data for a blocked pop or XREADGROUP, the next script can take it first.
-[Pipelines](../reference/pipelines.md#blocked-clients) has the ordering rules.
+PUBLISH can run after later commands of its [pipeline](../reference/guarantees.md#pipelines). In [some cases](../reference/guarantees.md#blocked-clients), a later
+command can take the data for which a client is blocked.
 
 In a cluster, blocked clients are served in order of arrival only within each node. A list with BLPOP is therefore an unfair mutex: the clients of one node
 can take it repeatedly while those of another wait.
@@ -171,17 +168,10 @@ SCAN, HSCAN, SSCAN and ZSCAN cursors never expire. An element that exists throug
 
 ## Clocks and expiry
 
-Each partition has a monotonic clock, which determines expiration, idle times and ` + "`XADD *`" + ` IDs. Clients never see an expired key. If the system clock
-is adjusted, the partition's clock runs 10% faster or slower until the two agree. To correct a large difference, run
-[millrace cluster sync-clock](../run/clocks.md).
+Each partition has a [monotonic clock](../run/cluster.md#clocks), which determines expiration, idle times and ` + "`XADD *`" + ` IDs. Clients never see an expired key.
 
 When XREADGROUP finds no new entries, the consumer's seen time is logged within ten seconds. After a crash, and on other nodes, that time can be
 up to ten seconds stale.
-
-## Command ordering
-
-Replies arrive in command order. A [pipeline](../reference/pipelines.md) shares its disk syncs, except at WATCH and at most commands that concern
-subscriptions, users, other clients or the node. PUBLISH can run after later commands of its pipeline.
 
 ## Multiple partitions
 
@@ -203,7 +193,7 @@ learned the outcome rejects writes with TRYAGAIN.
 
 If a partition fails during such a command, or during DEL or UNLINK, and others may have changed, the reply is UNCERTAIN.
 
-Give related keys the same hash tag, or use an [unsharded database](../run/unsharded.md). Otherwise they share a partition only by chance.
+Give related keys the same hash tag, or use an [unsharded database](../run/partitions.md#unsharded-databases). Otherwise they share a partition only by chance.
 
 XREAD and XREADGROUP behave as if all streams were in one partition, except that:
 
@@ -221,7 +211,7 @@ Minor differences that no application should depend on are omitted.
 const pageOwnIntroduction = `# Millrace-specific commands
 
 Millrace adds commands for work queues and administration. Send them with your Redis client's method for raw commands. The examples show replies
-as JSON, with ` + "`...`" + ` for omitted parts. ` + "`COMMAND DOCS XQ.SET`" + ` also shows a command's time complexity.
+as JSON, with ` + "`...`" + ` for omitted parts. ` + "`COMMAND DOCS XQ.SET`" + ` also shows a command's time complexity and first release.
 
 ## Commands by task
 
@@ -234,8 +224,8 @@ TASKS
 | waiting | the state in XQ.JOB and XQ.JOBS | The group has yet to deliver the job. XQ.INFO counts it as ` + "`lag`" + `, or as ` + "`pending`" + ` after a redrive |
 | | the field of XQ.INFO | A redriven job that ORDERBY still blocks |
 | | counts of jobs in the libraries | Jobs that are ready to run, including retries that are due |
-| compact | the setting COMPACTBY | [Keep the latest entry for each key](../build/compaction.md), continuously |
-| | MILLRACE COMPACT | [Erase deleted entries from the disks](../run/erase.md), once |
+| compact | the setting COMPACTBY | [Keep the latest entry for each key](../build/keyed-streams.md#compaction), continuously |
+| | MILLRACE COMPACT | [Erase deleted entries from the disks](../run/storage.md#erasing-data), once |
 | cancel | XQ.ABORT | Cancel a job that is in the stream, by its ID |
 | | XQ.CANCEL | Cancel a scheduled entry, by its name |
 | | MILLRACE CANCEL | Stop a split or merge of partitions |
@@ -256,7 +246,7 @@ XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-schedule
 | ` + "`pending`" + ` | jobs delivered or redriven, and not yet acknowledged |
 | ` + "`in-flight`" + ` | pending jobs that a consumer owns |
 | ` + "`held`, `waiting`" + ` | pending jobs waiting for a retry, and redriven ones that ORDERBY blocks |
-| ` + "`parked`" + ` | pending jobs that have [failed permanently](queues.md#parked-jobs). The other pending jobs are ready for redelivery |
+| ` + "`parked`" + ` | pending jobs that have [failed permanently](../build/queues.md#parked-jobs). The other pending jobs are ready for redelivery |
 | ` + "`backlog` | the unfinished work: `lag` + `pending` - `held` - `parked`; during a pause, `in-flight`" + ` |
 | ` + "`runnable` | the work to scale on: the part of `backlog`" + ` that has a consumer, or would get one if there were enough. It is at least 1 while jobs wait only for a rate, and at most 1 with EXCLUSIVE. On a topic, that holds for each shard |
 | ` + "`lag-blocked` | the part of `lag`" + ` whose values are held back by ORDERBY, KEYLIMIT or KEYRATE |
@@ -292,6 +282,7 @@ const pageOwnCluster = `
 ## Nodes and clusters
 
 ` + "`millrace cluster`, `millrace top`, `millrace backup`" + ` and the [console](../run/console.md) use these commands. "This node" is the node that receives the command.
+[Clustering](../run/cluster.md) and [Partitions](../run/partitions.md) have the procedures and their rules.
 `
 
 // pageOwn returns the page with the commands that Redis lacks.
@@ -330,10 +321,10 @@ func pageSettings() string {
 	var b strings.Builder
 	b.WriteString("\n### Queue settings\n\nXQ.SET and XQ.ALTER accept these settings in any order. Only FILTER can be repeated. Times are in milliseconds.\n" +
 		"An exclusion is listed with only one of its two settings. [XQ.SET](#xqset) has further limits.\n" +
-		"A topic rejects GROUPIDLE, and its ORDERBY or FAIRBY must name its KEY.\n" +
-		"[Queue settings](queue-settings.md) gives each setting's default, and its name in the command line, the API and the libraries.\n")
+		"Some settings [differ on a topic](../build/topics.md#queue-settings).\n" +
+		"[Queue settings](../build/queues.md#queue-settings) explains each setting, with its default and its names in the clients.\n")
 	for i, table := range []queueopts.Table{queueopts.Stream, queueopts.Group} {
-		fmt.Fprintf(&b, "\n| %s setting | range | needs | since |\n|---|---|---|---|\n", []string{"stream", "group"}[i])
+		fmt.Fprintf(&b, "\n| %s setting | range | needs |\n|---|---|---|\n", []string{"stream", "group"}[i])
 		for _, o := range table {
 			fmt.Fprintf(&b, "| %s |\n", strings.Join(settingCells(o), " | "))
 		}
@@ -360,18 +351,13 @@ func settingCells(o *queueopts.Option) []string {
 	add(&needs, o.PerShard, "on a topic, PERSHARD")
 	return []string{
 		"`" + strings.TrimSpace(syntax) + "`", strings.Join(ranges, "; "), strings.Join(needs, "; "),
-		strings.TrimSuffix(feature.VersionOf(max(o.Level, feature.Queues)), ".0"),
 	}
 }
 
 func pageCommand(b *strings.Builder, c *commands.Command, examples map[string]string) {
 	fmt.Fprintf(b, "\n### %s\n\n", c.Title())
 	fmt.Fprintf(b, "    %s\n", strings.ReplaceAll(c.Syntax, " | "+c.Title(), "\n    "+c.Title()))
-	text, since := strings.TrimSpace(c.Summary+" "+c.Differences), " Since "
-	if strings.HasSuffix(text, "|") { // the end of a table
-		since = "\n\nSince "
-	}
-	fmt.Fprintf(b, "\n%s.\n", text+since+strings.TrimSuffix(c.Since, ".0"))
+	fmt.Fprintf(b, "\n%s\n", strings.TrimSpace(c.Summary+" "+c.Differences))
 	if example := examples[c.Title()]; example != "" {
 		b.WriteString("\n" + example)
 	}

@@ -13,8 +13,8 @@ var xcfgset = Command{
 	Syntax:  "XCFGSET key [IDMP-DURATION seconds] [IDMP-MAXSIZE count]",
 	Summary: "Sets how many idempotent IDs a stream keeps per producer, and for how long.",
 	Since:   "8.6.0", Group: "stream", Complexity: "O(1)",
-	Differences: "Allows higher limits than Redis: `IDMP-DURATION` up to 2592000 seconds (30 days), `IDMP-MAXSIZE` up to 1000000. See [memory " +
-		"cost](../reference/settings.md#stream-idmp-maxsize).",
+	Differences: "Allows [higher values](../reference/limits.md#streams-and-work-queues) of `IDMP-DURATION` and `IDMP-MAXSIZE` than Redis. " +
+		"See [memory cost](../reference/settings.md#stream-idmp-maxsize).",
 	Arguments: []Argument{
 		KeyArgument,
 		{Name: "duration", Type: "integer", Token: "IDMP-DURATION", Optional: true},

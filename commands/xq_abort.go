@@ -14,8 +14,8 @@ import (
 var xqAbort = Parsed(Command{
 	Name: "xq.abort", Syntax: "XQ.ABORT key id [id ...]",
 	Summary: "Cancels jobs and deletes their entries, for all consumer groups.",
-	Differences: "Returns a number per ID: 1 if a work queue had not finished the job, or 0 (the entry is unchanged). For a running job, " +
-		"the next XQ.TOUCH returns -1. Jobs that [wait for it](jobs.md#dependencies) are cancelled too. It also needs permission for XDEL on the key.",
+	Differences: "Returns a number per ID: 1 if a work queue had not finished the job, or 0 (the entry is unchanged). See " +
+		"[cancellation](../build/jobs.md#cancellation) for its effects and permissions.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) for each ID and group, with N being the number of entries and records.",
 	Level:     feature.JobRecords,
 	Arguments: []Argument{KeyArgument, {Name: "id", Type: "string", Multiple: true}},

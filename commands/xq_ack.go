@@ -16,8 +16,9 @@ import (
 var xqAck = Parsed(Command{
 	Name: "xq.ack", Syntax: "XQ.ACK key group id result [id result ...] [DROPPED]",
 	Summary: "Acknowledges jobs with their results, and returns the number acknowledged.",
-	Differences: "A result has at most 64 KiB, and is kept only if the queue has HISTORY. The first acknowledgment wins: a job that is " +
-		"finished or cancelled is not counted, and keeps its state. `DROPPED` records that the results could not be stored: pass empty ones.",
+	Differences: "A result has a [size limit](limits.md#streams-and-work-queues), and is kept only with HISTORY. The first acknowledgment " +
+		"wins: a job that is finished or cancelled is not counted, and keeps its state. `DROPPED` records that the results could not be " +
+		"stored: pass empty ones.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of pending entries and records.",
 	Level:       feature.JobRecords,
 	History:     [][2]string{{"0.7.0", "Added the `DROPPED` option."}},

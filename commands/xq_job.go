@@ -19,13 +19,11 @@ import (
 var xqJob = Parsed(Command{
 	Name: "xq.job", Syntax: "XQ.JOB key group <id | NAME name> [ORNEW | BLOCK milliseconds [SINCE revision]]",
 	Summary: "Returns the state of a job in a work queue, with its error, progress or result.",
-	Differences: "Returns a map with `id`, `state`, `attempts`, `consumer`, `due`, `finished`, `error`, `progress`, `result`, `dead-id`, `redriven-as` " +
-		"and `revision`. What does not apply is null. A job whose worker could not store the result also has `result-dropped`, and one that has failed has `earlier-attempts`. `NAME` selects a schedule, or the latest job that it has added. " +
-		"With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or waiting for it, with a null `revision`. " +
-		"A job that another group has received is then `scheduled`, and has an `id`. " +
-		"A job that waits for others has [further fields](jobs.md#dependencies). " +
-		"`BLOCK` waits while the job is waiting, running or retrying, with `NAME` also while it is scheduled and not blocked, and with `SINCE` only while it has that revision. At the timeout " +
-		"(0 for none), and in MULTI and scripts, it returns the current state. See the [job status reference](jobs.md).",
+	Differences: "Returns a map with `id`, `state` and [further fields](../build/jobs.md#fields-of-xqjob). `NAME` selects a schedule, or the " +
+		"latest job that it has added. With `ORNEW`, a group that is missing or not yet a work queue reports the jobs that are scheduled or " +
+		"waiting for it, with a null `revision`. `BLOCK` waits while the job is waiting, running or retrying, with `NAME` also while it is " +
+		"scheduled and not blocked, and with `SINCE` only while it has that revision. At the timeout (0 for none), and in MULTI and scripts, " +
+		"it returns the current state.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records; for a job that waits for others, for each dependency.",
 	Level:       feature.JobRecords,
 	History:     [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}, {"0.9.0", "Added `BLOCK` with `NAME`, and the fields for attempts and dependencies."}},

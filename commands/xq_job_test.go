@@ -467,7 +467,7 @@ func TestGoldenDumpWithRecords(t *testing.T) {
 		XQ.JOB jobs g NAME n => "waiting"`)
 }
 
-// docs/reference/jobs.md states what each kind of retention changes.
+// docs/build/jobs.md states what each kind of retention changes.
 func TestJobsUnderEachRetention(t *testing.T) {
 	const prepare = `
 		XREADGROUP GROUP g c COUNT 5 STREAMS jobs >

@@ -20,7 +20,7 @@ var xqJobs = Parsed(Command{
 	Name: "xq.jobs", Syntax: "XQ.JOBS key group [state [COUNT count] [CURSOR cursor]]",
 	Summary: "Returns the jobs of a work queue that are in one state, or the number of jobs in each state.",
 	Differences: "With a state, it returns the cursor of the next page, or `0` after the last, and the jobs. Each has the fields of XQ.JOB, the `name` " +
-		"of a schedule, and the `cursor` that continues after it. `COUNT` defaults to 100. Without HISTORY, the counts of finished jobs are null. See [listing jobs](jobs.md#listing-and-counting-jobs).",
+		"of a schedule, and the `cursor` that continues after it. `COUNT` defaults to 100. Without HISTORY, the counts of finished jobs are null. See [listing jobs](../build/jobs.md#listing-and-counting-jobs).",
 	Since: "0.7.0", Group: "queue",
 	Complexity: "O(M log N) with M the number of jobs returned. Without a state, O(P) with P the number of pending entries.",
 	Level:      feature.JobLists,

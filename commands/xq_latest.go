@@ -19,7 +19,7 @@ var xqLatest = Command{
 	Name: "xq.latest", Syntax: "XQ.LATEST key value [value ...]",
 	Summary: "Returns the latest entry for each value of the COMPACTBY field.",
 	Differences: "Returns an entry as XRANGE does, or null if the value has none or was deleted with a tombstone. It fails with `TRYAGAIN` " +
-		"while the stream is being indexed. See [keyed streams](keyed-streams.md).",
+		"while the stream is being indexed. See [keyed streams](../build/keyed-streams.md).",
 	Since: "0.7.0", Group: "queue", Complexity: "O(1) for each value, and one block read for a cold entry.",
 	Level:     feature.KeyedStreams,
 	Arguments: []Argument{KeyArgument, {Name: "value", Type: "string", Multiple: true}},

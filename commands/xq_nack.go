@@ -16,10 +16,10 @@ var xqNack = Parsed(Command{
 	Name:    "xq.nack",
 	Syntax:  "XQ.NACK key group consumer <SILENT | FAIL | FATAL> IDS numids id [id ...] [DELAY milliseconds] [ERROR text] [DEADID id]",
 	Summary: "Releases entries that a consumer could not process, for immediate or delayed redelivery.",
-	Differences: "FAIL counts as a delivery attempt, SILENT does not, and FATAL prevents further attempts: without DEADLETTER, a queue parks the job. Returns a number per ID: 1 if the entry " +
-		"was released or parked, 2 if it was dead-lettered, or -1 if this consumer does not own it (the entry is unchanged). " +
-		"`DEADID`, with FATAL and one job of a work queue, names a dead letter that the worker has added itself: the job becomes `dead` without another one. " +
-		"The server does not verify that ID.",
+	Differences: "FAIL counts as a delivery attempt, SILENT does not, and FATAL prevents further attempts. `DELAY` is at most 30 days. " +
+		"Returns a number per ID: 1 if the entry was released or parked, 2 if it was dead-lettered, or -1 if this consumer does not own it " +
+		"(the entry is unchanged). `DEADID`, with FATAL and one job of a work queue, names a dead letter that the worker has added itself: the " +
+		"job becomes `dead` without another one. The server does not verify that ID.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of entries in the PEL of the consumer group.",
 	Level: 2,
 	Arguments: []Argument{

@@ -16,7 +16,7 @@ import (
 var xqRange = Parsed(Command{
 	Name: "xq.range", Syntax: "XQ.RANGE key start end [REV] [COUNT count] [FILTER field pattern [FILTER ...]]",
 	Summary: "Searches a range of a stream. Returns the ID to resume from (`0-0` at the end) and the matching entries.",
-	Differences: "[Patterns](../build/routing.md#patterns) are those of XQ.SET. One call examines at most 65,536 entries, so it can return " +
+	Differences: "[Patterns](../build/delivery-rules.md#patterns) are those of XQ.SET. One call examines at most 65,536 entries, so it can return " +
 		"none before the end. Repeat it with the returned ID as the lower bound, or as the upper bound with `REV`. `REV` accepts the " +
 		"bounds in either order.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the number of entries examined.",

@@ -18,8 +18,8 @@ import (
 var xqRedrive = Parsed(Command{
 	Name: "xq.redrive", Syntax: "XQ.REDRIVE dead-key key group start end [COUNT count]",
 	Summary: "Moves dead letters back to their consumer group. Returns the ID to resume from (`0-0` at the end) and the number moved.",
-	Differences: "`COUNT` defaults to 100; the maximum is 1000. A job keeps its ID, even if retention has deleted its entry. " +
-		"In [some cases](queues.md#redrive) it is appended as a new job instead, and the call can then fail with `FULL`. With `COMPACTBY`, [obsolete dead letters](keyed-streams.md#compaction) stay.",
+	Differences: "`COUNT` defaults to 100; the maximum is 1000. [Redrive](../build/queues.md#redrive) explains which jobs keep their IDs, and " +
+		"when the call fails with `FULL`.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(N) with N the number of dead letters scanned, at most ten times COUNT.",
 	Level: 2,
 	Arguments: []Argument{

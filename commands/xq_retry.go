@@ -11,10 +11,10 @@ import (
 var xqRetry = Parsed(Command{
 	Name: "xq.retry", Syntax: "XQ.RETRY key group <id [id ...] | NAME name [name ...]>",
 	Summary: "Retries parked jobs, ends the backoff of jobs that are retrying, or runs blocked jobs.",
-	Differences: "Returns a number per ID: 1 if the job is parked or retrying, or was returned with a delay, or 0 (the job is unchanged). A parked job starts again with " +
-		"its first attempt, and a retrying one keeps its attempts. The group's order and limits still apply. With `COMPACTBY`, a parked job " +
-		"that a later entry has replaced returns 0. For dead jobs, use XQ.REDRIVE. " +
-		"`NAME` returns 1 for a job that is [blocked by a failed dependency](jobs.md#failed-dependencies) in this group, and adds it without waiting for any other.",
+	Differences: "Returns a number per ID: 1 if the job is parked or retrying, or was returned with a delay, or 0 (the job is unchanged). A " +
+		"[parked job](../build/queues.md#parked-jobs) starts again with its first attempt, and a retrying one keeps its attempts. The group's " +
+		"order and limits still apply. `NAME` returns 1 for a job that is [blocked by a failed " +
+		"dependency](../build/fan-out.md#failed-dependencies) in this group.",
 	Since: "0.7.0", Group: "queue", Complexity: "O(log N) for each ID, or each dependency of a name, with N being the number of pending entries.",
 	Level:       feature.Retry,
 	History:     [][2]string{{"0.9.0", "Added the `NAME` option."}},

@@ -20,12 +20,10 @@ var xqSchedule = ParsedAt(Command{
 	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds] | " +
 		"AFTER group count [name ...] [ALWAYS] [IMPORTED count [name id state result ...]]> [EVERY milliseconds [KEEPDUE]] * field value [field value ...]",
 	Summary: "Schedules an entry to be added to a stream, once, repeatedly, or after other jobs. Creates the key if it doesn't exist.",
-	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. It keeps its due " +
-		"time if the `CRON` rule and zone are unchanged, or with `KEEPDUE` if the interval is. `EVERY` must be at least 1000. " +
-		"`ONCE` is like `NX`, but also returns 0 while [the name finds the job](jobs.md#scheduled-jobs) that it has added. " +
-		"`DEDUP` is like `NX`, but also returns 0 [within the deduplication window](jobs.md#repeated-schedules) after the job was added. Both exclude `CRON` and `EVERY`. " +
-		"`AFTER` implies `ONCE`, and adds the job when the group has acknowledged the named ones; see [dependencies](jobs.md#dependencies). " +
-		"See [cron schedules](queues.md#cron-schedules).",
+	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. `EVERY` must " +
+		"be at least 1000. [`ONCE` and `DEDUP`](../build/jobs.md#repeated-schedules) are like `NX`, but can also return 0 after the job was " +
+		"added. Both exclude `CRON` and `EVERY`. See also [recurring jobs](../build/queues.md#delayed-and-recurring-jobs) and, for `AFTER`, " +
+		"[dependencies](../build/fan-out.md#dependencies).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries; with AFTER, for each dependency.",
 	Level:   2,
 	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP`, `EXCEPT` and `AFTER` options."}},

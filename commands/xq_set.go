@@ -16,10 +16,10 @@ var xqSet = Command{
 	Name:    "xq.set",
 	Syntax:  "XQ.SET key [setting ...] [FORCE] | XQ.SET key GROUP group [setting ...]",
 	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
-	Differences: "Each call replaces the settings of the stream or group: omitted options are turned off, with " +
-		"[some exceptions](queue-settings.md#changing-settings); XQ.ALTER keeps all. [Queue settings](queue-settings.md) explains each option, and the [tables below](#queue-settings) list their syntax and ranges. " +
-		"The maximum of ACKWAIT, 30 days, also applies to DELAY in XQ.NACK. GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
-		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then deletes every entry that no work queue needs.",
+	Differences: "Each call replaces the [settings](#queue-settings) of the stream or group: omitted options are turned off, with [some " +
+		"exceptions](../build/queues.md#changing-settings). GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
+		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then " +
+		"deletes every entry that no work queue needs.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
 	Level: 2,
 	Forms: append(settingForms("XQ.SET"),

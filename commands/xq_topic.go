@@ -15,8 +15,8 @@ import (
 var xqTopic = Parsed(Command{
 	Name: "xq.topic", Syntax: "XQ.TOPIC key [SHARDS count] [KEY field]",
 	Summary: "Creates a topic: a stream whose entries are spread over shards, and so over partitions.",
-	Differences: "SHARDS is a power of two from 1 to 256, by default 16, and cannot be changed later. Entries with the same value of the field KEY " +
-		"are in one shard. Repeating the same definition succeeds.",
+	Differences: "SHARDS is a power of two from 1 to 256, by default 16, and cannot be changed later. KEY [selects an entry's " +
+		"shard](../build/topics.md#shards-and-ordering). Repeating the same definition succeeds.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) where N is the number of shards.",
 	Level: feature.Topics,
 	Arguments: []Argument{

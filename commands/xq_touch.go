@@ -13,9 +13,9 @@ import (
 var xqTouch = Parsed(Command{
 	Name: "xq.touch", Syntax: "XQ.TOUCH key group consumer IDS numids id [id ...] [PROGRESS text | ERROR text]",
 	Summary: "Resets the acknowledgment timeout of entries that a consumer is still processing, to prevent their redelivery.",
-	Differences: "Returns a number per ID: 1 on success, or -1 if this consumer does not own the entry or the job was cancelled (the entry is unchanged). " +
-		"`PROGRESS` sets the progress of one job in a work queue, at most 1 KiB. `ERROR` sets its error and clears its progress, " +
-		"for a worker that retries the job without releasing it.",
+	Differences: "Returns a number per ID: 1 on success, or -1 if this consumer does not own the entry or the job was cancelled (the entry is " +
+		"unchanged). `PROGRESS` sets the progress of one job in a work queue. `ERROR` sets its error and clears its progress, for a worker " +
+		"that retries the job without releasing it.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) for each ID, with N being the number of entries in the PEL of the consumer group.",
 	Level: 2,
 	Arguments: []Argument{KeyArgument, groupArgument, consumerArgument, idsArgument, {Name: "report", Type: "oneof", Optional: true, Since: "0.6.0", Args: []Argument{

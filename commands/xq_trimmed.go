@@ -10,10 +10,9 @@ import (
 // XQ.TRIMMED key: tells a reader of a topic whether it has missed entries. Run handles only other keys.
 var xqTrimmed = Command{
 	Name: "xq.trimmed", Syntax: "XQ.TRIMMED key",
-	Summary: "Returns an ID above which no entry of a topic has been trimmed.",
-	Differences: "A reader whose cursor is lower may have missed entries. XDEL, and trims below feature level 5, do not count. " +
-		"The reply is 0-0 for a missing key, and null for a plain stream, which does not record its trims.",
-	Since: "0.5.0", Group: "queue", Complexity: "O(N) where N is the number of partitions.",
+	Summary:     "Returns an ID above which no entry of a topic has been trimmed.",
+	Differences: "XDEL does not count. The reply is 0-0 for a missing key, and null for a plain stream, which does not record its trims.",
+	Since:       "0.5.0", Group: "queue", Complexity: "O(N) where N is the number of partitions.",
 	Level:     feature.Trimmed,
 	Arguments: []Argument{KeyArgument},
 	Arity:     2, Flags: ReadOnly | NoScript | NoMulti, Categories: CatRead | CatStream | CatSlow,

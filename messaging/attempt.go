@@ -67,7 +67,8 @@ func ConsumerGroup(ctx context.Context) string {
 
 // SetResult sets the result that Queue.Result returns if the handler of this context succeeds. It
 // needs Consumer.History. A result that cannot be stored, such as one above 64 KiB, is logged and
-// dropped; the message is still acknowledged. Outside a handler, SetResult does nothing.
+// dropped; the job still counts as done, and has Job.ResultDropped. Outside a handler, SetResult
+// does nothing.
 func SetResult(ctx context.Context, result []byte) { setResult(ctx, append([]byte{}, result...), nil) }
 
 // SetResultJSON is like SetResult, with v encoded as JSON. A value that cannot be encoded is dropped too.

@@ -13,6 +13,24 @@ import (
 //
 // While handlers are slow, or retries wait in the process, a Consumer holds no more than Prefetch messages; other members of the group
 // receive the rest. The messages of a crashed member are redelivered to the others after Lease.
+//
+// On Millrace, the consumer's name in its group is <host>-<pid>-<random suffix>. In its log, the
+// attribute id is the ID for "millrace job show", message_id is the publisher's Message.ID, and
+// type is the header of that name. messaging/README.md describes which settings of the group it
+// changes.
+//
+// # Messages that crash the process
+//
+// A crash uses up an attempt of every message that the process holds. So that only the message at
+// fault becomes a dead letter, a message's last attempt runs alone if the previous one may have
+// ended in a crash:
+//
+//  1. All consumers in the process release their waiting messages, and pause.
+//  2. The consumer waits up to 30 s for running handlers to finish, and then starts the last
+//     attempt.
+//  3. The other consumers resume at most 30 s after that attempt has started.
+//
+// This protection works on Millrace and Redis, and needs a limit of at least two attempts.
 type Consumer struct {
 	Broker      Broker
 	Topics      []string
@@ -29,10 +47,13 @@ type Consumer struct {
 	Classify    func(err error) Class // default messaging.Classify
 	Logger      *slog.Logger          // nil disables logging
 
-	// Timeout cancels the context of a handler with ErrTimeout; 0 means never. If the handler has not
-	// returned 5 s later, the attempt fails anyway. The handler counts toward Concurrency until it
-	// returns, and its result is ignored. If only such handlers have run for a minute, with no slot
-	// free, Run returns ErrStuck.
+	// Timeout cancels the context of a handler, and context.Cause then wraps ErrTimeout; 0 means
+	// never. If the handler has not returned 5 s later, the attempt fails anyway.
+	//
+	// Go cannot stop a goroutine, so such a handler counts toward Concurrency until it returns, and
+	// its result is ignored. It may run at the same time as the retry of its message, or as the
+	// next message with the same key. If such handlers occupy all slots for a minute, Run returns
+	// ErrStuck. The program should then exit, so that a supervisor restarts it.
 	Timeout time.Duration
 	// History is how long the status and result of a finished message are kept for Queue, and
 	// HistoryBytes limits their memory. They need Millrace; 0 keeps the group's setting.

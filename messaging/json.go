@@ -13,6 +13,8 @@ import (
 
 // EncodeJSON is like json.Marshal, but does not escape HTML, and encodes v through a pointer. A field
 // such as a big.Int, whose MarshalJSON needs one, would otherwise be encoded as {}.
+//
+// A value in a map or an interface has no address, so use *big.Int there.
 func EncodeJSON(v any) ([]byte, error) {
 	if t := reflect.TypeOf(v); t != nil && t.Kind() != reflect.Pointer {
 		p := reflect.New(t)

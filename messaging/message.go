@@ -36,8 +36,9 @@ type Message struct {
 	Native any
 }
 
-// Handler processes a message. If it returns nil, the message is acknowledged. After an error, Classify decides what happens to
-// the message.
+// Handler processes a message. If it returns nil, the message is acknowledged. After an error,
+// Classify decides what happens to the message. A Consumer treats a panic as an error that includes
+// the stack trace.
 type Handler func(ctx context.Context, m Message) error
 
 // Middleware wraps a Handler.

@@ -7,12 +7,37 @@ import (
 	"time"
 )
 
-// Retry specifies how often a message is attempted, and the backoff between attempts. The zero value
-// is 10 attempts, with a backoff that doubles from 1 s to 1 min, about 4 minutes in total.
+// Retry specifies how often a message is attempted, and the backoff between attempts. The zero
+// value is 10 attempts, with a backoff that doubles from 1 s to 1 min, about 4 minutes in total.
 //
-// On Millrace, a message waits in the server once its backoff is a second or more. It then occupies
-// none of Consumer.Prefetch, and keeps its backoff when the consumer stops. docs/reference/go.md
-// lists the exceptions.
+// # Where a retry waits
+//
+// On Millrace, a retry waits in the server once its backoff, before jitter, is a second or more,
+// and after RetryAfter. The job is then JobRetrying, blocks only the messages with the same key,
+// and occupies none of Consumer.Prefetch. It keeps its backoff when the consumer stops, and
+// "millrace job retry" ends the backoff. The consumer sends the delay with each failure, and does
+// not use the group's BACKOFF.
+//
+// Other retries wait in the process. Each occupies one of Consumer.Prefetch, ignores a pause of the
+// group, and runs at once if the consumer is restarted. Even with a long backoff, a retry waits in
+// the process:
+//
+//   - after an Unavailable error or a refused connection, without RetryAfter, because the consumer
+//     would otherwise keep fetching messages during the outage;
+//   - for a message with a key, if the group is not ordered by that key, because later messages of
+//     the key would overtake it. That is so with FAIRBY, PRIORITYBY or another ORDERBY, and in a
+//     sharded topic with another KEY value or none;
+//   - in a group with EXCLUSIVE and no ORDERBY, where it would hold back all messages;
+//   - in a group with EXPIRE, where the message could expire between its attempts;
+//   - in a group with RATE or KEYRATE, where retries would count toward the rate;
+//   - without Consumer.Group, because the message would not be redelivered;
+//   - for a user without XQ.JOB, because each last attempt would seem to follow a crash (see
+//     Consumer);
+//   - for a user without XQ.NACK, on other systems, and for a backoff above 30 days;
+//   - with InProcess, or through a Source that does not implement RetrySource.
+//
+// With Consumer.Defaults, as in a worker of typed jobs, brief retries wait in the server too, and
+// the group's EXPIRE, RATE and KEYRATE do not keep a retry in the process.
 type Retry struct {
 	Attempts  int // negative for unlimited
 	Min, Max  time.Duration

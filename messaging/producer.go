@@ -27,6 +27,10 @@ const (
 // Publish returns nil once the broker has acknowledged every message. Until then it retries with the same IDs. It writes the IDs into
 // msgs, so publishing the same slice again after ErrUnconfirmed adds no duplicates within the
 // broker's deduplication window. If some messages are confirmed, the error wraps a PartialError.
+//
+// It retries until the deadline of ctx, or else for Timeout. If the broker reports a lost reply
+// with an UncertainError, as Millrace's does, Publish stops before the deduplication window ends,
+// because a later retry could add a duplicate, and returns ErrUnconfirmed.
 func (p *Producer) Publish(ctx context.Context, msgs ...Message) error {
 	if len(msgs) == 0 {
 		return nil

@@ -63,6 +63,9 @@ func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 // Wait blocks until a job is done or ctx is done, and returns the job's status. It follows a job that
 // was redriven. If the job is dead, parked, cancelled, unknown or blocked by a failed dependency, the error
 // is a *JobError. A job becomes unknown if its queue is deleted.
+//
+// It keeps waiting during an outage. If the group has no History, the error for an unknown job also
+// wraps ErrNoHistory: the job may have succeeded.
 func (q *Queue) Wait(ctx context.Context, id string) (Job, error) {
 	b, err := q.broker()
 	if err != nil {
@@ -110,6 +113,11 @@ func (q *Queue) Wait(ctx context.Context, id string) (Job, error) {
 // Abort cancels a scheduled, waiting or running job for all groups, and reports whether it did. The
 // job may have run, in whole or in part. Its handler's context is cancelled with ErrCancelled at the
 // next lease renewal.
+//
+// A Consumer renews its leases within 2 s if History is set, and otherwise within a third of Lease.
+// Until then, it can still start a cancelled job that it has prefetched. A handler that ignores the
+// cancellation keeps its slot. While such handlers occupy all slots, the consumer fetches nothing,
+// and after 5 s it releases its other jobs.
 func (q *Queue) Abort(ctx context.Context, id string) (aborted bool, err error) {
 	tries := 0
 	err = q.try(ctx, func(ctx context.Context, b JobBroker) (err error) {

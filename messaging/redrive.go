@@ -25,6 +25,9 @@ type Republisher interface {
 // Redrive returns the dead letters of a topic to the group that dead-lettered them, in order. Other groups do not receive them again.
 // It reads the existing dead letters through a group of the same name on the dead-letter topic. In systems where a new group receives
 // no older messages, such as RabbitMQ, that group is created before the first dead letter.
+//
+// On Millrace, it can stop with a FULL error, as XQ.REDRIVE does. Call it again when the consumers
+// have caught up.
 func Redrive(ctx context.Context, b Broker, topic, group string) (moved int, err error) {
 	if r, is := b.(Redriver); is {
 		return r.Redrive(ctx, topic, group)
@@ -35,6 +38,11 @@ func Redrive(ctx context.Context, b Broker, topic, group string) (moved int, err
 // RedriveFrom is like Redrive, for a custom dead-letter topic. It publishes copies, and acknowledges
 // the dead letters in its group, which does not delete them from a stream. If the broker is a
 // Republisher and the topic has no space for all, it returns an error; the next call continues.
+//
+// On Millrace, that error is FULL, and occurs if the copies would exceed the topic's MAXLEN or
+// MAXBYTES without ACKED. Call again when the consumers have caught up. RedriveFrom rejects a topic
+// with UNIQUEBY or COMPACTBY, if the user may read those settings, because a copy could absorb or
+// replace later messages: use the default dead-letter topic there.
 func RedriveFrom(ctx context.Context, b Broker, dead, topic, group string) (moved int, err error) {
 	source, err := b.Subscribe(ctx, Subscription{Topics: []string{dead}, Group: group, DeadLetter: dead, Lease: defaultLease, Attempts: -1})
 	if err != nil {

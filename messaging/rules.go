@@ -13,6 +13,10 @@ import (
 //
 // Millrace applies the rules in the server. With other systems the Consumer applies Filter itself, and Run returns an error that wraps
 // errors.ErrUnsupported if any other rule is set.
+//
+// The server applies the rules when it delivers a message. They do not reorder the messages that a
+// consumer has already fetched (up to Consumer.Prefetch), and do not limit the retries that wait in
+// its process. On a sharded topic, FairBy must name the key.
 type Rules struct {
 	// Filter maps fields to patterns, in the syntax of Router.Handle; a backslash makes the next byte literal. A message is skipped
 	// unless each field matches one of its patterns.

@@ -49,9 +49,10 @@ func eachCommand(table *commands.Table, fn func(*commands.Command)) {
 }
 
 func TestManualNamesTheCommandsThatNeedTheirOwnRound(t *testing.T) {
-	page, err := os.ReadFile("../docs/reference/pipelines.md")
+	page, err := os.ReadFile("../docs/reference/guarantees.md")
 	must.OK(t, err)
-	words := strings.FieldsFunc(string(page), func(r rune) bool { return strings.ContainsRune(" ,|\n", r) })
+	_, section, _ := strings.Cut(string(page), "### Commands that need their own round\n")
+	words := strings.FieldsFunc(section, func(r rune) bool { return strings.ContainsRune(" ,|\n", r) })
 	eachCommand(control.NewTable(), func(c *commands.Command) {
 		name, _, _ := strings.Cut(c.Title(), " ")
 		if isException(c) && !slices.Contains(words, name) {

@@ -25,8 +25,10 @@ const (
 )
 
 const about = `Forward messages between Millrace, Redis, Kafka, NATS, JetStream and RabbitMQ, along the routes in a
-configuration file. The bridge runs until SIGTERM, and reloads the file on SIGHUP. The manual describes the
-file format.
+configuration file. The bridge runs until SIGTERM, and reloads the file on SIGHUP.
+
+The file format is described in cmd/millrace-bridge/README.md, which is in the source tree and the release
+tarball. The packages install it as /usr/share/doc/millrace/cmd/millrace-bridge/README.md.
 
 Usage:
   millrace-bridge --config routes.yaml

@@ -17,7 +17,18 @@ func newBench() *cobra.Command {
 	c.Long = "Run producers and consumers against any server that has Redis Streams, then\n" +
 		"check every acknowledged entry. Kill a node during the run to test a failover.\n" +
 		"The entries stay in a new stream millrace-bench:* until the end, when it is\n" +
-		"deleted. The exit code is 1 if any was lost, duplicated, reordered or skipped."
+		"deleted.\n\n" +
+		"The report shows rates, latencies and the server's fsync mode. With --rate,\n" +
+		"latency counts from the time at which an entry should have been sent, so a\n" +
+		"server stall counts against every entry that it delays.\n\n" +
+		"The exit code is 1 if any entry was:\n" +
+		"  lost         acknowledged by the server, but missing or damaged\n" +
+		"  duplicated   stored twice\n" +
+		"  reordered    stored after a later entry of the same producer\n" +
+		"  undelivered  stored, but received by no consumer\n\n" +
+		"These counts do not fail the command:\n" +
+		"  unconfirmed  the producer received no acknowledgment, and did not resend\n" +
+		"  redelivered  consumers received the entry twice"
 	o := loadtest.Options{Producers: 8, Consumers: 4, Pipeline: 16, Size: 100, Duration: 10 * time.Second}
 	flags := c.own.Flags
 	flags.Var(lengthFlag(&o.Duration), "duration", "produce for this `duration`")

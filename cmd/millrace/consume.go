@@ -20,11 +20,59 @@ func newConsume() *cobra.Command {
 		"  millrace consume jobs --group crew\n  millrace consume jobs -g crew --ack-wait 1m --max-attempts 5 --exec ./send-mail\n"+
 			"  millrace consume jobs -g crew --concurrency 4 --exec python3 -- worker.py")
 	c.Long = "Print and acknowledge the entries of a consumer group, which is created if it is\n" +
-		"missing. With --exec, run a program for each. It receives the entry as JSON on\n" +
-		"standard input, and JOB_ID, JOB_ATTEMPT, JOB_STREAM and JOB_GROUP in its\n" +
-		"environment. Exit status 0 acknowledges the job, 65 fails it permanently, and\n" +
-		"any other retries it. With --exec, a new group is a work queue. In an existing\n" +
-		"one, only the settings that flags name are changed."
+		"missing. With --exec, run a program for each.\n\n" +
+		"Printing:\n" +
+		"  - In a pipe, the command fetches one job at a time, and acknowledges it once\n" +
+		"    the reader has read all of it. If the reader ends, the unread job returns to\n" +
+		"    the group without using an attempt.\n" +
+		"  - Windows and the BSDs cannot report what was read, so there a job is\n" +
+		"    acknowledged once it is written.\n" +
+		"  - Output to a file is faster, because the command fetches 100 jobs at a time.\n\n" +
+		"Running a program:\n" +
+		"  - The program starts without a shell, and its output is passed through. It\n" +
+		"    receives the entry as JSON on standard input, and JOB_ID, JOB_ATTEMPT,\n" +
+		"    JOB_STREAM and JOB_GROUP in its environment.\n" +
+		"  - Exit status 0 acknowledges the job. Status 65 makes it a dead letter, or\n" +
+		"    parks it if the group has no dead-letter stream.\n" +
+		"  - After any other status, or after --timeout, the job is retried. The end of\n" +
+		"    the program's standard error is recorded as the job's error, below a line\n" +
+		"    with its message.\n" +
+		"  - The worker sends heartbeats while a program runs, and stops the program if\n" +
+		"    its job is canceled or delivered to another worker.\n" +
+		"  - If the worker crashes, the job is redelivered. Its last attempt runs alone,\n" +
+		"    so that it cannot turn other jobs into dead letters.\n\n" +
+		"Progress and results, in a work queue:\n" +
+		"  - With --progress, each line on file descriptor 3, as in echo 40% >&3,\n" +
+		"    replaces the job's progress. A line over the size limit is truncated.\n" +
+		"  - With --result, standard output becomes the job's result instead of being\n" +
+		"    passed through. Text loses its final newline. The group needs --history. The\n" +
+		"    result is dropped if it is too large, or if a background process still has\n" +
+		"    the output open a second after the program has ended.\n\n" +
+		"Group settings:\n" +
+		"  - With --exec or --ack-wait, a new group is a work queue, whose ACKWAIT\n" +
+		"    defaults to --claim-after. Flags that need a work queue, such as\n" +
+		"    --max-attempts, also need --ack-wait.\n" +
+		"  - Otherwise a new group is a plain consumer group, like every group on Redis.\n" +
+		"    Its workers claim entries that have been idle for --claim-after, with no\n" +
+		"    limit on attempts. To park a job, they leave it pending with a delivery\n" +
+		"    count of 1,000,000,000.\n" +
+		"  - If the user has permission, a new group gets --consumer-idle 1h, which\n" +
+		"    deletes the consumers of dead workers. In an existing group, only the\n" +
+		"    settings that you pass change.\n" +
+		"  - On a stream that is compacted, or has a retention limit without ACKED,\n" +
+		"    --exec needs a work queue. It converts a plain group that has delivered\n" +
+		"    nothing, and rejects any other until you pass --ack-wait.\n\n" +
+		"Shutdown:\n" +
+		"  - On SIGTERM or Ctrl-C, the worker lets running programs finish for the\n" +
+		"    duration of --drain. After that, or at a second signal, it stops them and\n" +
+		"    releases their jobs. It also releases a job if the same signal has\n" +
+		"    terminated the program. A released job does not use an attempt.\n" +
+		"  - To stop a program, the worker sends SIGTERM to its process group, and\n" +
+		"    SIGKILL 5 seconds later. The job is not acknowledged, even if the program\n" +
+		"    exits with 0.\n" +
+		"  - If the worker itself gets SIGKILL, a watchdog process, which needs /bin/sh,\n" +
+		"    kills those process groups.\n" +
+		"  - As PID 1 in a container, the worker reaps orphaned processes."
 	o := consume.Options{Prints: true, Batch: 100, Concurrency: 1, ClaimAfter: 30 * time.Second, Drain: 25 * time.Second}
 	var program consume.Program
 	flags := c.own.Flags

@@ -51,7 +51,13 @@ func newJobList() *cobra.Command {
 	c := newClientCommand("list stream [state]", "Count the jobs in each state, or list those in one",
 		"  millrace job list jobs\n  millrace job list jobs retrying --filter type=mail --limit 20")
 	c.Long = "Count the jobs in each state, or list those in one state, the finished ones newest first.\n" +
-		"The states are " + strings.Join(xqreply.ListedStates(), ", ") + ".\nFinished jobs are known only if the group has --history."
+		"The states are " + strings.Join(xqreply.ListedStates(), ", ") + ".\nFinished jobs are known only if the group has --history.\n\n" +
+		"Without --history, the counts of done, dead and cancelled jobs show a dash.\n" +
+		"JSON omits those counts, and history is false. millrace dlq list still lists the\n" +
+		"dead letters.\n\n" +
+		"The list shows each job's type and the start of its data. For a scheduled job\n" +
+		"with dependencies, it shows \"waits for 2 jobs\" or \"blocked by mail-7\" in place\n" +
+		"of a due time."
 	group, filters, limit := c.addQueue(), c.addJobFilter(), c.addLimit()
 	return c.prints(admin.JobList{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		state := strings.ToLower(strings.Join(args[1:], ""))
@@ -85,7 +91,10 @@ func newJobWait() *cobra.Command {
 	c.Long = "Wait for the outcome of a job, through any outage, and show it. The exit code is\n" +
 		"0 if the job is done, 3 if it is dead, parked or blocked by a failed dependency,\n" +
 		"4 if it is cancelled, 5 if it is unknown, and 6 if it is unfinished after\n" +
-		"--timeout. A finished job is unknown unless its group has --history."
+		"--timeout. A finished job is unknown unless its group has --history.\n\n" +
+		"The exit code is 1 if the state could not be read, as when --timeout expires\n" +
+		"during an outage. For a blocked job, the error names the dependency. If a\n" +
+		"redrive has given the job a new ID, the command continues with that ID."
 	ref := c.addJobRef()
 	var timeout time.Duration
 	c.own.Flags.Var(lengthFlag(&timeout), "timeout", "stop waiting after this `duration`")
@@ -144,7 +153,8 @@ func newJobRetry() *cobra.Command {
 		"  millrace job retry jobs 1798761600000-0\n  millrace job retry jobs --all\n  millrace job retry jobs --filter type=mail")
 	c.Long = "Retry parked jobs, or end the delay of retrying or returned ones. If you name a\n" +
 		"job that is blocked by a failed dependency, it runs now, without its failed or\n" +
-		"unfinished dependencies. --all and --filter never do that."
+		"unfinished dependencies. --all and --filter never do that.\n" +
+		"For dead jobs, use millrace dlq redrive."
 	group, filters := c.addQueue(), c.addJobFilter()
 	all := c.own.Flags.Bool("all", false, "retry all jobs that are parked, retrying or returned now, oldest first")
 	c.Args = func(cmd *cobra.Command, args []string) error {
@@ -175,7 +185,11 @@ func newJobCancel() *cobra.Command {
 		"  millrace job cancel jobs 1798761600000-0\n  millrace job cancel jobs report\n  millrace job cancel jobs --filter type=mail")
 	c.Long = "Cancel jobs and delete their entries, for all groups. The name of a schedule\nworks in place of an ID. With --filter, the command counts the unfinished jobs\n" +
 		"that match, asks, and cancels only those. It keeps recurring schedules.\n" +
-		"Jobs that wait for a canceled job are canceled too, unless they have ALWAYS."
+		"Jobs that wait for a canceled job are canceled too, unless they have ALWAYS.\n" +
+		"The printed count does not include them.\n\n" +
+		"With IDs or names, the command does not ask for confirmation. If some of the\n" +
+		"jobs have already finished, it cancels the others, and then exits with an error.\n" +
+		"If a redrive has given a job a new ID, the command continues with that ID."
 	group, filters := c.addQueue(), c.addJobFilter()
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		switch {

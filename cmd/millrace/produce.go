@@ -25,7 +25,39 @@ func newProduce() *cobra.Command {
 		"  millrace produce jobs task=mail to=ann\n  millrace produce orders < orders.jsonl")
 	c.Long = "Add one entry with the given fields, or one for each record of the input: JSON\n" +
 		"Lines, a JSON array, CSV or TSV with a header, plain lines, or the output of\n" +
-		"millrace tail. Records are stored in order, and a failover adds none twice."
+		"millrace tail. Records are stored in order, and a failover adds none twice.\n\n" +
+		"Input formats:\n" +
+		"  - JSON: each member of an object becomes a field. Numbers are stored as\n" +
+		"    written, so 19.90 keeps its zero. Nested values and null are stored as JSON\n" +
+		"    text.\n" +
+		"  - CSV and TSV: each column becomes a field, and an unnamed first column is\n" +
+		"    called column1. Line breaks within a cell are stored as LF. In TSV,\n" +
+		"    quotation marks count as quoting only if they enclose a whole cell, so the\n" +
+		"    cell '\"Hi\" he said' keeps them.\n" +
+		"  - Plain lines: each line is stored in the field data, or in the field that\n" +
+		"    --field names.\n" +
+		"  - The output of tail or consume, or an export from the console: the fields are\n" +
+		"    copied byte for byte, and the entries get new IDs.\n\n" +
+		"The command detects the format, and for a table the delimiter, the line ends and\n" +
+		"a title row above the header. It skips blank lines. If the input is ambiguous,\n" +
+		"the error names the flag to use. If the input arrives slowly through a pipe, the\n" +
+		"format is detected from the first line alone.\n\n" +
+		"A table with one column looks like plain lines. To read it as a table, pass\n" +
+		"--format csv, or --from with a file name that ends in .csv or .tsv. If its first\n" +
+		"row is an identifier like the others, the command asks for --format lines or\n" +
+		"--format csv.\n\n" +
+		"The input is UTF-8, unless a byte-order mark declares UTF-16 or UTF-32, or you\n" +
+		"pass --encoding. A record with invalid text is an error.\n\n" +
+		"The command stops at an invalid record, and prints the --skip value with which\n" +
+		"you can resume there. If the server rejects a record, no later record is stored.\n" +
+		"In a topic, each shard is written separately, so this guarantee and the order\n" +
+		"apply only among records with the same key. If the stream is full, the command\n" +
+		"waits for space.\n\n" +
+		"After a lost reply, the command sends the records again, and the server discards\n" +
+		"duplicates. If the server lacks XADD's IDMP option, or the outage outlasts its\n" +
+		"deduplication window, the command instead stops, and reports which lines may\n" +
+		"have been stored. Without the permission +xinfo, it cannot read the window, and\n" +
+		"assumes 100 seconds and 100 IDs."
 	var o produce.Options
 	flags := c.own.Flags
 	from := flags.String("from", "-", "input `file`, or - for standard input")

@@ -12,14 +12,14 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
-// userDocs holds the text of README.md, of each page of the manual, and of each Go file of the examples.
+// userDocs holds the text of README.md, of each page of the manual or beside a package, and of each Go file of the examples.
 type userDocs []string
 
 func readUserDocs(t *testing.T) (docs userDocs) {
 	root := os.DirFS("../..")
-	for _, top := range []string{"README.md", "docs", "examples"} {
+	for _, top := range []string{"README.md", "docs", "examples", "messaging/README.md", "cmd/millrace-bridge/README.md"} {
 		must.OK(t, fs.WalkDir(root, top, func(file string, _ fs.DirEntry, err error) error {
-			isPage := path.Ext(file) == ".md" && !strings.HasPrefix(file, "docs/contributing/")
+			isPage := path.Ext(file) == ".md"
 			isExample := path.Ext(file) == ".go" && !strings.HasSuffix(file, "_test.go")
 			if isPage || isExample {
 				docs = append(docs, string(must.Get(fs.ReadFile(root, file))(t)))

@@ -41,15 +41,14 @@ func TestPagesNameMetrics(t *testing.T) {
 		name, _, _ := strings.Cut(metric, " ")
 		is[name] = true
 	}
-	for _, path := range []string{"../../docs/reference/metrics.md", "../../docs/run/monitoring.md"} {
-		page, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, name := range regexp.MustCompile(`\b(?:millrace|redis)_[a-z]\w+`).FindAllString(string(page), -1) {
-			if !is[name] && name != "redis_exporter" {
-				t.Errorf("%s: no metric %s", path, name)
-			}
+	const path = "../../docs/run/monitoring.md"
+	page, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range regexp.MustCompile(`\b(?:millrace|redis)_[a-z]\w+`).FindAllString(string(page), -1) {
+		if !is[name] && name != "redis_exporter" {
+			t.Errorf("%s: no metric %s", path, name)
 		}
 	}
 }

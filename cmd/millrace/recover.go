@@ -29,7 +29,7 @@ func newRecover() *cobra.Command {
 	}
 	flags := newFlagGroup("Recovery")
 	flags.Flags.StringArrayVar(&from, "dir", nil, "surviving data `directory` of the old cluster; can be repeated")
-	flags.Flags.StringVar(&to, "to", "", "new data `directory`, which must not exist yet")
+	flags.Flags.StringVar(&to, "to", "", "data `directory` to create, which must be new or empty")
 	addFlags(cmd, append([]config.FlagGroup{flags}, config.Flags("databases")...))
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := settings(cmd)

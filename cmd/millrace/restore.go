@@ -16,7 +16,7 @@ func newRestore() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore file",
 		Short: "Restore a backup or an archive to a new data directory",
-		Long: "Create a new data directory from a backup. The directory must not exist yet, and is not created if the backup\n" +
+		Long: "Create a new data directory from a backup. The directory must be new or empty, and is not created if the backup\n" +
 			"is corrupt. Use - to read the backup from standard input. The restored directory bootstraps a new cluster:\n" +
 			"start a node on it, then join empty nodes to that node.\n\n" +
 			"The directory has as many partitions as the backup. --partitions changes that number, and requires the whole\n" +

@@ -19,7 +19,10 @@ func newTail() *cobra.Command {
 	c := newClientCommand("tail stream", "Print or follow the entries of a stream",
 		"  millrace tail orders -f --since 10m --filter 'type=order.*.paid'\n  millrace tail orders --all | millrace produce copy")
 	c.Long = "Print the last ten entries of a stream, or all since a time. In a pipe they are\n" +
-		"JSON Lines. A time is 10m, 14:32, \"yesterday 14:00\", an entry ID, and so on."
+		"JSON Lines. A time is 10m, 14:32, \"yesterday 14:00\", an entry ID, and so on.\n\n" +
+		"After a reconnect, --follow resumes where it stopped. It prints a warning if\n" +
+		"entries may have been trimmed, or tombstones compacted, before it could read\n" +
+		"them."
 	o := tail.Options{Range: client.Whole(""), Last: -1}
 	flags := c.own.Flags
 	flags.VarP(numberFlag(&o.Last, 0, math.MaxInt), "last", "n", "print only this many of the newest entries")

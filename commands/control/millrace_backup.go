@@ -12,9 +12,9 @@ var millraceBackup = Command{
 	Name: "backup", Syntax: "MILLRACE BACKUP [FAST | id | NOW]", Frequent: true,
 	Summary: "Starts a consistent backup of all keys and users, and returns it in chunks.",
 	Since:   "0.2.0", Group: "cluster", Complexity: "O(N) where N is the size of the data, over all chunks",
-	Differences: "Without an ID, returns the ID of a new backup. With an ID, returns the next chunk, which is empty at the end. `millrace backup` " +
-		"writes these chunks to a file. FAST disables [throttling](../run/backup.md#throttling). A backup expires if it is not read for a minute. " +
-		"NOW makes the node write a backup to `backup-to` and returns the file name; INFO persistence shows the result.",
+	Differences: "Without an ID, returns the ID of a new backup. With an ID, returns the next chunk, which is empty at the end. FAST disables " +
+		"[throttling](../run/backup.md#throttling). A backup expires if it is not read for a minute. NOW makes the node write a backup to " +
+		"`backup-to` and returns the file name; INFO persistence shows the result.",
 	Arguments: []Argument{{Name: "what", Type: "oneof", Optional: true, Args: []Argument{{Name: "fast", Type: "pure-token", Token: "FAST"}, {Name: "id", Type: "string"}, {Name: "now", Type: "pure-token", Token: "NOW"}}}},
 	Arity:     -2, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,

@@ -10,9 +10,8 @@ var millraceCompact = Command{
 	Name: "compact", Syntax: "MILLRACE COMPACT",
 	Summary: "Erases deleted stream entries from the pack files, snapshots and logs of all nodes.",
 	Since:   "0.6.0", Group: "cluster", Complexity: "O(N) where N is the number of keys and stream entries",
-	Differences: "Returns OK only when every node has finished. Backups and the archive can still hold the " +
-		"entries: see [Erasing data](../run/erase.md).",
-	Arity: 2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
+	Differences: "Returns OK only when every node has finished. See [Erasing data](../run/storage.md#erasing-data).",
+	Arity:       2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: func(c *ServeCall) error {
 		node := c.Node

@@ -14,8 +14,7 @@ var millraceDatabase = Command{
 	Name: "database", Syntax: "MILLRACE DATABASE index [UNSHARDED | SHARDED]",
 	Summary: "Keeps all keys of a database in one partition (UNSHARDED), or spreads them again (SHARDED).",
 	Since:   "0.4.0", Group: "cluster", Complexity: "O(N) where N is the number of partitions",
-	Differences: "Without a mode, it returns `sharded` or `unsharded`. The mode can change while the database is empty, or while there is one " +
-		"partition. An unsharded database cannot have topics.",
+	Differences: "Without a mode, it returns `sharded` or `unsharded`. See [when the mode can change](../run/partitions.md#changing-the-mode).",
 	Arguments: []Argument{
 		{Name: "index", Type: "integer"},
 		{Name: "mode", Type: "oneof", Optional: true, Args: []Argument{

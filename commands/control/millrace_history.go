@@ -51,9 +51,10 @@ var millraceStreamHistory = Command{
 	Name: "streamhistory", Syntax: "MILLRACE STREAMHISTORY start end steps key [key ...]", Frequent: true,
 	Summary: "Returns time series of stream metrics. For a single stream, includes its consumer groups.",
 	Since:   "0.3.0", Group: "cluster", Complexity: "O(N) where N is the number of retained per-minute and per-hour samples.",
-	Differences: "Arguments and format follow MILLRACE HISTORY. History is kept only for the largest 500 streams and 1,000 groups.",
-	Arguments:   append(slices.Clone(historyArguments), Argument{Name: "key", Type: "key", KeySpec: 1, Multiple: true}),
-	Arity:       -6, Flags: ReadOnly | NoScript, Categories: CatRead | CatStream | CatSlow,
+	Differences: "Arguments and format follow MILLRACE HISTORY. Only [the largest streams and groups](limits.md#http-api-and-metrics) have a " +
+		"history.",
+	Arguments: append(slices.Clone(historyArguments), Argument{Name: "key", Type: "key", KeySpec: 1, Multiple: true}),
+	Arity:     -6, Flags: ReadOnly | NoScript, Categories: CatRead | CatStream | CatSlow,
 	Keys:  []commands.KeySpec{{Flags: []string{"RO", "access"}, Begin: 5, Last: -1, Step: 1}},
 	Class: Barrier,
 	Serve: func(c *ServeCall) error {

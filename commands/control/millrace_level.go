@@ -31,8 +31,8 @@ var millraceUpgrade = Command{
 	Name: "upgrade", Syntax: "MILLRACE UPGRADE",
 	Summary: "Raises the feature level to the highest that all nodes support, skipping the one-hour delay.",
 	Since:   "0.2.0", Group: "cluster", Complexity: "Blocks until all running nodes use the new level.",
-	Differences: "Afterwards you [cannot downgrade](../run/upgrade.md#upgrading-a-cluster) to an older version. Fails while any member, up or down, runs an " +
-		"older version than this node. A standalone node moves to the highest level that its version supports.",
+	Differences: "Afterwards you [cannot downgrade](../run/upgrade.md#rollback). Fails while any member, up or down, runs an older version " +
+		"than this node. It also works on a standalone node.",
 	Arity: 2, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: func(c *ServeCall) error {

@@ -12,7 +12,7 @@ var millraceLost = Command{
 	Since:   "0.7.0", Group: "cluster", Complexity: "O(N) where N is the number of keys and blocks of cold entries",
 	Differences: "`VERIFY` first reads all pack files; otherwise the list has only the damage found so far. " +
 		"`DROP` takes the `digest` of that list, and fails if the list has changed. It returns the number of deleted entries: " +
-		"see [Damaged cold entries](../run/damage.md).",
+		"see [Damaged cold entries](../run/recover.md#damaged-cold-entries).",
 	Arguments: []Argument{{Name: "action", Type: "oneof", Optional: true, Args: []Argument{
 		{Name: "verify", Type: "pure-token", Token: "VERIFY"}, {Name: "digest", Type: "string", Token: "DROP"},
 	}}},

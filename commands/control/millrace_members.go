@@ -11,10 +11,9 @@ var millraceAdd = Command{
 	Name: "add", Syntax: "MILLRACE ADD host:port",
 	Summary: "Adds the node with the given cluster address to the cluster.",
 	Since:   "0.1.0", Group: "cluster", Complexity: "Blocks until the node has joined.",
-	Differences: "The node must have been started with an empty data directory and `join: wait`. A node that belongs to a cluster, even a " +
-		"single-node one, cannot be added. MILLRACE NODES shows when the new node has caught up and become a voter.",
-	Arguments: []Argument{{Name: "host:port", Type: "string"}},
-	Arity:     3, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
+	Differences: "The node must be [waiting to join](../run/cluster.md#add-remove-and-replace-nodes).",
+	Arguments:   []Argument{{Name: "host:port", Type: "string"}},
+	Arity:       3, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: requireCluster(func(c *ServeCall, cluster commands.Cluster) error {
 		addr := string(c.Args[2])
@@ -31,10 +30,9 @@ var millraceRemove = Command{
 	Name: "remove", Syntax: "MILLRACE REMOVE node-id",
 	Summary: "Removes a node from the cluster. The node may be down, a leader, or this node.",
 	Since:   "0.1.0", Group: "cluster", Complexity: "Blocks until no partition needs the node.",
-	Differences: "Rejected if the remaining nodes would have no quorum; the error explains what to do first. A removed ID can never rejoin, but " +
-		"with an empty data directory the node can join under a new ID.",
-	Arguments: []Argument{{Name: "node-id", Type: "string"}},
-	Arity:     3, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
+	Differences: "Rejected if the remaining nodes would have no quorum. A removed ID can never rejoin.",
+	Arguments:   []Argument{{Name: "node-id", Type: "string"}},
+	Arity:       3, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: requireCluster(func(c *ServeCall, cluster commands.Cluster) error {
 		t := cluster.Topology()

@@ -7,7 +7,7 @@ var millracePlace = Command{
 	Name: "place", Syntax: "MILLRACE PLACE partition [node-id [node-id ...]]",
 	Summary: "Moves a partition's replicas to the given nodes and pins them there. Without nodes, restores automatic placement.",
 	Since:   "0.3.0", Group: "cluster", Complexity: "O(N) where N is the size of the partition",
-	Differences: "Returns OK once the operation is scheduled. See [partitions](../run/partitions.md).",
+	Differences: "Returns OK once the operation is scheduled.",
 	Arguments:   []Argument{{Name: "partition", Type: "integer"}, {Name: "node-id", Type: "string", Optional: true, Multiple: true}},
 	Arity:       -3, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,

@@ -12,9 +12,8 @@ var millracePromote = Command{
 	Name: "promote", Syntax: "MILLRACE PROMOTE [FORCE | NEWARCHIVE]",
 	Summary: "Promotes a standby cluster to primary.",
 	Since:   "0.3.0", Group: "cluster", Complexity: "Depends on the standby's lag and on backup-log-within.",
-	Differences: "Returns once the cluster accepts writes, and reports which of the old primary's writes it has. Without FORCE, it is rejected " +
-		"while the old primary still writes to [the archive](../run/archive.md). Use NEWARCHIVE if the archive is lost; the old primary is then " +
-		"not fenced.",
+	Differences: "Returns once the cluster accepts writes, and reports which of the old primary's writes it has. " +
+		"[Failover](../run/backup.md#failover) explains FORCE and NEWARCHIVE.",
 	Arguments: []Argument{{Name: "how", Type: "oneof", Optional: true, Args: []Argument{
 		{Name: "force", Type: "pure-token", Token: "FORCE"}, {Name: "newarchive", Type: "pure-token", Token: "NEWARCHIVE"},
 	}}},
@@ -42,8 +41,8 @@ var millraceDemote = Command{
 	Name: "demote", Syntax: "MILLRACE DEMOTE",
 	Summary: "Demotes the primary to a standby: it stops accepting writes, flushes its archive, and then follows that archive.",
 	Since:   "0.3.0", Group: "cluster", Complexity: "Depends on the archive's lag.",
-	Differences: "Returns OK once all writes are in [the archive](../run/archive.md). To resume writes, run MILLRACE PROMOTE on a standby or on " +
-		"this cluster.",
+	Differences: "Returns OK once all writes are in [the archive](../run/backup.md#archiving-the-log). MILLRACE PROMOTE, here or on a " +
+		"standby, resumes writes.",
 	Arity: 2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: func(c *ServeCall) error {

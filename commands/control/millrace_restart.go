@@ -7,9 +7,8 @@ var millraceRestart = Command{
 	Name: "restart", Syntax: "MILLRACE RESTART [node-id]",
 	Summary: "Restarts this node or another cluster member.",
 	Since:   "0.3.0", Group: "cluster", Complexity: "Depends on how long the node takes to reload its data.",
-	Differences: "Returns OK once the restart is accepted. The node takes a snapshot to shorten startup, transfers leadership, and finishes the " +
-		"commands it has received. The same process then runs the binary and settings currently on disk. Rejected if writes would be " +
-		"unavailable without the node; the error explains what to do first.",
+	Differences: "Returns OK once the restart is [accepted](../run/cluster.md#add-remove-and-replace-nodes). The node takes a snapshot, " +
+		"transfers leadership, and finishes the commands it has received. The same process then runs the binary and settings currently on disk.",
 	Arguments: []Argument{{Name: "node-id", Type: "string", Optional: true}},
 	Arity:     -2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,

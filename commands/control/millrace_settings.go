@@ -10,10 +10,9 @@ var millraceSettings = Command{
 	Name: "settings", Syntax: "MILLRACE SETTINGS [RESET setting]",
 	Summary: "Returns all settings of the node and the source of each value, or undoes CONFIG SET for one setting.",
 	Since:   "0.3.0", Group: "cluster", Complexity: "O(N) where N is the number of settings",
-	Differences: "The JSON omits secrets. `millrace config show` prints it as a table. RESET reverts each node to [its local " +
-		"value](../run/cluster.md#cluster-wide-settings).",
-	Arguments: []Argument{{Name: "setting", Type: "string", Token: "RESET", Optional: true}},
-	Arity:     -2, Flags: Admin | NoScript | Loading | Stale, Categories: CatAdmin | CatSlow | CatDangerous,
+	Differences: "The JSON omits secrets. RESET reverts each node to [its local value](../run/cluster.md#cluster-wide-settings).",
+	Arguments:   []Argument{{Name: "setting", Type: "string", Token: "RESET", Optional: true}},
+	Arity:       -2, Flags: Admin | NoScript | Loading | Stale, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: func(c *ServeCall) error {
 		node := c.Node

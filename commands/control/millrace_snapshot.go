@@ -7,7 +7,7 @@ var millraceSnapshot = Command{
 	Name: "snapshot", Syntax: "MILLRACE SNAPSHOT [partition]",
 	Summary: "Takes a snapshot of one partition, or of all partitions, on this node of a cluster. On a standalone node, use SAVE.",
 	Since:   "0.1.0", Group: "cluster", Complexity: "O(N) where N is the total number of keys in the partition",
-	Differences: "Returns OK once the snapshot is durable, and fails while another is in progress. Durability does not require snapshots: acknowledged writes are in the log.",
+	Differences: "Returns OK once the snapshot is durable, and fails while another is in progress.",
 	Arguments:   []Argument{{Name: "partition", Type: "integer", Optional: true}},
 	Arity:       -2, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,

@@ -10,8 +10,8 @@ var millraceSyncClock = Command{
 	Name: "syncclock", Syntax: "MILLRACE SYNCCLOCK [DRYRUN]",
 	Summary: "Steps the clocks of all partitions to the system time on which a majority of the nodes agree.",
 	Since:   "0.6.0", Group: "cluster", Complexity: "O(N) where N is the number of keys, pending entries and idempotent IDs",
-	Differences: "Returns the number and the step in milliseconds of each partition whose clock differed by more than a second. DRYRUN changes " +
-		"nothing. A step forward can expire data: see [Clocks](../run/clocks.md).",
+	Differences: "Returns the number and the step in milliseconds of each partition whose clock differed by more than a second. DRYRUN " +
+		"changes nothing. A step forward [can delete data](../run/cluster.md#correct-a-wrong-clock).",
 	Arguments: []Argument{{Name: "dryrun", Type: "pure-token", Token: "DRYRUN", Optional: true}},
 	Arity:     -2, Flags: Admin | NoScript | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,

@@ -12,7 +12,7 @@ var millraceTransfer = Command{
 	Summary: "Transfers leadership of one partition, or of all partitions, to a node.",
 	Since:   "0.1.0", Group: "cluster", Complexity: "Blocks until the target node is the leader.",
 	Differences: "Without a node-id, it spreads leadership evenly, which undoes earlier transfers; this fails if the intended leader is down. " +
-		"With a node-id, leadership stays there until that node leaves. Clients see a brief latency spike and lose no data.",
+		"A node-id pins the leadership. Clients see a brief latency spike and lose no data.",
 	Arguments: []Argument{{Name: "partition", Type: "integer", Optional: true}, {Name: "node-id", Type: "string", Optional: true}},
 	Arity:     -2, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier, Serve: requireCluster(serveTransfer),

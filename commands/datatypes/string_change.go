@@ -86,7 +86,7 @@ func runSetRange(c *Call, offset int64) error {
 }
 
 // DELEX key [IFEQ|IFNE|IFDEQ|IFDNE x]: deletes a string if the condition holds. Programs
-// release locks with it: see docs/moving/locks.md.
+// release locks with it: see docs/moving/libraries.md.
 // https://redis.io/docs/latest/commands/delex/
 var delEx = Command{
 	Name: "delex", Syntax: "DELEX key [IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest | IFDNE ifdne-digest]",

@@ -51,6 +51,30 @@ contents:
     dst: /usr/share/doc/millrace/docs
     type: tree
     expand: true
+  - src: ${BUILT}/bench
+    dst: /usr/share/doc/millrace/bench
+    type: tree
+    expand: true
+  - src: ${BUILT}/clients
+    dst: /usr/share/doc/millrace/clients
+    type: tree
+    expand: true
+  - src: ${BUILT}/cmd
+    dst: /usr/share/doc/millrace/cmd
+    type: tree
+    expand: true
+  - src: ${BUILT}/contributing
+    dst: /usr/share/doc/millrace/contributing
+    type: tree
+    expand: true
+  - src: ${BUILT}/examples
+    dst: /usr/share/doc/millrace/examples
+    type: tree
+    expand: true
+  - src: ${BUILT}/messaging
+    dst: /usr/share/doc/millrace/messaging
+    type: tree
+    expand: true
   - src: ../../LICENSE
     dst: /usr/share/doc/millrace/copyright
   - src: ${BUILT}/THIRD-PARTY

@@ -52,6 +52,7 @@ echo "took $((($(date +%s%N) - began) / 1000000)) ms"
 millrace version | grep 'commit [0-9a-f]* of 20'
 man millrace-serve | grep -- --snapshot-log-bytes
 [ -e /usr/share/doc/millrace/docs/start/install.md ]
+[ -e /usr/share/doc/millrace/messaging/README.md ]
 systemctl is-enabled millrace
 is "$(stat -c %U:%G /var/lib/millrace /etc/millrace/millrace.yaml | paste -sd ' ')" 'millrace:millrace root:millrace'
 ps -o user= -C millrace

@@ -1,5 +1,5 @@
 // Sqloutbox adds jobs in a PostgreSQL transaction: the application inserts them into a table, and a
-// relay moves the committed rows to a Millrace queue. docs/build/sql-outbox.md explains it.
+// relay moves the committed rows to a Millrace queue. README.md explains it.
 //
 //	export DATABASE_URL=postgres:///shop MILLRACE_URL=redis://127.0.0.1:6379
 //	go run . setup

@@ -78,10 +78,8 @@ func TestCLIPageRuns(t *testing.T) {
 	onEachKind(t, "stream", func(sh *node.Shell) {
 		guide, err := os.ReadFile("../../docs/build/cli.md")
 		must.OK(sh, err)
-		reference, err := os.ReadFile("../../docs/reference/cli.md") // its examples continue those of the guide
-		must.OK(sh, err)
 		script := "set -ex\n"
-		for line := range strings.Lines(string(guide) + string(reference)) {
+		for line := range strings.Lines(string(guide)) {
 			if command, ok := strings.CutPrefix(line, "    $ "); ok {
 				script += command
 			}

@@ -27,7 +27,7 @@ func documentedRules(t *testing.T, page, user string) string {
 func TestDocumentedUsersCannotDisturbOtherClients(t *testing.T) {
 	t.Parallel()
 	sh := node.NewShell(t, node.NewServer(t, t.TempDir()).Addr)
-	for user, page := range map[string]string{"look": "run/console.md", "shop": "run/security.md", "worker": "reference/workers.md"} {
+	for user, page := range map[string]string{"look": "run/console.md", "shop": "run/security.md", "worker": "build/workers.md"} {
 		sh.Do("ACL SETUSER " + user + " on " + documentedRules(t, page, user))
 		for _, command := range []string{"CLIENT PAUSE 1", "CLIENT KILL ID 1", "CLIENT LIST"} {
 			if sh.Do("ACL DRYRUN "+user+" "+command) == "OK" {
@@ -39,7 +39,7 @@ func TestDocumentedUsersCannotDisturbOtherClients(t *testing.T) {
 
 func TestCLIConsumesWithTheDocumentedWorker(t *testing.T) {
 	onEachKind(t, "topic stream", func(sh *node.Shell) {
-		rules := strings.ReplaceAll(documentedRules(sh.T, "reference/workers.md", "worker"), "jobs", "s")
+		rules := strings.ReplaceAll(documentedRules(sh.T, "build/workers.md", "worker"), "jobs", "s")
 		sh.Do("ACL SETUSER worker on >x " + rules)
 		sh.Do("XADD s * k 1")
 		const consume = "millrace consume s -g crew --count 1 --exec true --user worker --password x "

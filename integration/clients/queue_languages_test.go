@@ -16,8 +16,8 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// The manual's Python, Node.js and Ruby workers complete all jobs, including those held by a dead worker and those added after a
-// server crash.
+// Workers on the Python and Node.js packages, and the manual's Ruby worker, complete all jobs, including those held by a dead worker
+// and those added after a server crash.
 func TestWorkersInOtherLanguagesGoOn(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
@@ -75,6 +75,14 @@ func producerGetsResult(t *testing.T, dir, language, file, interpreter string) {
 	}
 }
 
+// workerCode returns the source of the worker for a language, which connects to addr.
+func workerCode(t *testing.T, language, file, addr string) string {
+	if language == "ruby" {
+		return node.CodeOn(t, node.QueuesPage, language, "127.0.0.1:6379", addr)
+	}
+	return strings.ReplaceAll(string(must.Get(os.ReadFile("testdata/package_"+file))(t)), "127.0.0.1:6379", addr)
+}
+
 // workerRecovers runs the worker for a language in a directory that contains its dependencies.
 func workerRecovers(t *testing.T, p *node.Server, data, baseDir, language, file, interpreter string) {
 	c := p.Client()
@@ -85,11 +93,7 @@ func workerRecovers(t *testing.T, p *node.Server, data, baseDir, language, file,
 	node.MustDo(t, c, "XREADGROUP", "GROUP", "crew", "dead", "STREAMS", "jobs", ">")
 	add("bob")
 
-	page := node.QueuesPage
-	if language == "ruby" {
-		page = node.QueuesReference
-	}
-	code := node.CodeOn(t, page, language, "127.0.0.1:6379", p.Addr)
+	code := workerCode(t, language, file, p.Addr)
 	if err := os.WriteFile(filepath.Join(baseDir, file), []byte(code), 0o600); err != nil {
 		t.Fatal(err)
 	}

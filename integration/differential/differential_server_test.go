@@ -224,7 +224,7 @@ func (s *diffServer) late() ([]string, error) {
 
 // apart gives every command its own turn while a connection is blocked. Redis checks blocked clients after every command. In Millrace
 // most blocked clients see only the state after a whole log entry, which may contain all writes of a pipeline
-// (docs/contributing/architecture.md, "Blocking reads").
+// (contributing/architecture.md, "Blocking reads").
 func (s *diffServer) apart(t turn) []turn {
 	if !slices.ContainsFunc(s.conns, func(sp *diffConn) bool { return sp.waits != nil }) {
 		return []turn{t}

@@ -2,7 +2,6 @@ package manual
 
 import (
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +17,6 @@ import (
 func TestExamplesOfWorkQueuesRun(t *testing.T) {
 	t.Parallel()
 	runQueueExamples(t, node.QueuesPage)
-	runQueueExamples(t, node.QueuesReference)
 	runQueueExamples(t, "../../docs/build/jobs.md")
 }
 
@@ -50,12 +48,6 @@ func runQueueExamples(t *testing.T, path string) {
 	p.MustStop()
 }
 
-const workerImports = `package main
-import ("context"; "fmt"; "log"; "os/signal"; "syscall"; "time")
-import "github.com/millrace-io/millrace/messaging"
-import "github.com/millrace-io/millrace/messaging/millrace"
-`
-
 const goPage = "../../docs/build/go.md"
 
 func TestTypedJobsOfThePageRun(t *testing.T) {
@@ -73,32 +65,21 @@ func TestTypedJobsOfThePageRun(t *testing.T) {
 	}
 }
 
-// The Consumer on each page of the manual processes its job.
+// The Consumer on the page of the Go library processes its job.
 func TestWorkerOfThePageRuns(t *testing.T) {
 	node.Trial(t)
 	t.Parallel()
-	for path, job := range map[string][]any{
-		node.QueuesPage: {"XADD", "jobs", "*", "task", "mail", "to", "ann"},
-		goPage:          {"XADD", "jobs", "*", "Task", "mail", "To", "ann"},
-	} {
-		t.Run(filepath.Base(path), func(t *testing.T) {
-			node.OnStreamAndTopic(t, func(t *testing.T, p *node.Server, _ string) {
-				code := workerImports + "func main() {\n" + node.CodeOn(t, path, "go", "127.0.0.1:6379", p.Addr) + "}\n"
-				if path == goPage {
-					code = node.CodeBelow(t, path, "## Producers and consumers", "go", "127.0.0.1:6379", p.Addr)
-				}
-				worker := node.RunCode(t, code)
-				c := p.Client()
-				node.MustDo(t, c, job...)
-				line, err := worker.ReadString('\n')
-				if line == "mail eve\n" { // the program's own job
-					line, err = worker.ReadString('\n')
-				}
-				if line != "mail ann\n" {
-					t.Errorf("the worker says %q, %v", line, err)
-				}
-				waittest.Until(t, "the job is acknowledged", func() bool { return must.Get(c.XPending(t.Context(), "jobs", "crew").Result())(t).Count == 0 })
-			})
-		})
-	}
+	node.OnStreamAndTopic(t, func(t *testing.T, p *node.Server, _ string) {
+		worker := node.RunCode(t, node.CodeBelow(t, goPage, "## Producers and consumers", "go", "127.0.0.1:6379", p.Addr))
+		c := p.Client()
+		node.MustDo(t, c, "XADD", "jobs", "*", "Task", "mail", "To", "ann")
+		line, err := worker.ReadString('\n')
+		if line == "mail eve\n" { // the program's own job
+			line, err = worker.ReadString('\n')
+		}
+		if line != "mail ann\n" {
+			t.Errorf("the worker says %q, %v", line, err)
+		}
+		waittest.Until(t, "the job is acknowledged", func() bool { return must.Get(c.XPending(t.Context(), "jobs", "crew").Result())(t).Count == 0 })
+	})
 }

@@ -24,14 +24,14 @@ func TestSessionsOfDeliveryRules(t *testing.T) {
 	t.Parallel()
 	target := must.Get(commandstest.DialTarget(node.NewServer(t, t.TempDir()).Addr))(t)
 	defer target.Close()
-	for _, name := range []string{"routing", "tenants", "unique-jobs", "compaction"} {
+	for _, name := range []string{"delivery-rules", "keyed-streams"} {
 		session, path := "== "+name+"\n", filepath.Join(t.TempDir(), name+".txt")
 		for line := range strings.Lines(string(must.Get(os.ReadFile("../../docs/build/" + name + ".md"))(t))) {
 			if text, is := strings.CutPrefix(line, "    "); is {
 				session += text
 			}
 		}
-		if err := os.WriteFile(path, []byte(session), 0o600); err != nil || strings.Count(session, "\n> ") < 10 {
+		if err := os.WriteFile(path, []byte(session), 0o600); err != nil || strings.Count(session, "\n> ") < 20 {
 			t.Fatal(err, session)
 		}
 		commandstest.Play(t, path, inRESP2{target})

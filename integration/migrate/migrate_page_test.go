@@ -16,11 +16,11 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
-// The commands on the manual's job queue page migrate everything from a Redis, including TTLs and pending entries.
+// The commands on the manual's libraries page migrate everything from a Redis, including TTLs and pending entries.
 func TestJobsComeAlongFromRedis(t *testing.T) {
 	t.Parallel()
 	suite.Tool(t, "redis-cli")
-	page, err := os.ReadFile("../../docs/moving/job-queues.md")
+	page, err := os.ReadFile("../../docs/moving/libraries.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -58,10 +58,8 @@ func CodeBelow(t *testing.T, path, heading, language, named, address string) str
 	return strings.ReplaceAll(code, named, address)
 }
 
-const (
-	QueuesPage      = "../../docs/build/queues.md"
-	QueuesReference = "../../docs/reference/queues.md"
-)
+// QueuesPage is the manual's page on work queues, relative to a test's directory.
+const QueuesPage = "../../docs/build/queues.md"
 
 // OnStreamAndTopic runs a test on an empty node, and on one with four partitions and the topic jobs. data is the node's directory.
 func OnStreamAndTopic(t *testing.T, test func(t *testing.T, p *Server, data string)) {

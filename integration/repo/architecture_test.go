@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-// step is a row of docs/contributing/architecture.md that names a file and a function or method in it.
+// step is a row of contributing/architecture.md that names a file and a function or method in it.
 var step = regexp.MustCompile("(?m)^\\|[^|]*\\| `([\\w/]+\\.go)` \\| `(?:(\\w+)\\.)?(\\w+)` \\|")
 
 func TestStepsOfACommandAreWhereThePageSays(t *testing.T) {
 	t.Chdir(root)
-	page, err := os.ReadFile("docs/contributing/architecture.md")
+	page, err := os.ReadFile("contributing/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,8 +61,8 @@ func TestCodeNamesPagesThatAreThere(t *testing.T) {
 	}
 }
 
-// The code on the pages about patterns, and the test of typed jobs, is that of examples, which run as tests. A whole program there is the file of an Example, but
-// for the address of the server.
+// The code of the patterns in messaging/README.md, and the test of typed jobs, is that of examples,
+// which run as tests. A whole program there is the file of an Example, but for the server's address.
 func TestCodeOfPatternsIsTested(t *testing.T) {
 	t.Chdir(root)
 	plain := func(text string) string { return regexp.MustCompile(`(?m)^\s+`).ReplaceAllString(text, "") }
@@ -72,7 +72,7 @@ func TestCodeOfPatternsIsTested(t *testing.T) {
 	for _, file := range filesBelow(t, "messaging", "example_test.go") {
 		examples.WriteString(output.ReplaceAllString(plain(textOf(t, "messaging/"+file)), ""))
 	}
-	pages := textOf(t, "docs/build/patterns.md") + textOf(t, "docs/reference/patterns.md")
+	pages := textOf(t, "messaging/README.md")
 	_, jobTest, _ := strings.Cut(textOf(t, "docs/build/go.md"), "### Testing\n")
 	jobTest, _, _ = strings.Cut(jobTest, "\n## ")
 	pages += jobTest

@@ -20,7 +20,7 @@ const (
 	settingColumns
 )
 
-const queueSettingsPage = "docs/reference/queue-settings.md"
+const queueSettingsPage = "docs/build/queues.md"
 
 // settingRows returns the cells of each row in the table of queue settings, by the token of XQ.SET.
 func settingRows(t *testing.T) map[string][]string {

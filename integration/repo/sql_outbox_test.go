@@ -14,7 +14,7 @@ func TestCodeOfSQLOutboxPageIsInTheExample(t *testing.T) {
 	for _, file := range filesBelow(t, "examples/sqloutbox", ".go") {
 		example.WriteString(indentation.ReplaceAllString(textOf(t, "examples/sqloutbox/"+file), ""))
 	}
-	parts := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(textOf(t, "docs/build/sql-outbox.md"), -1)
+	parts := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(textOf(t, "examples/sqloutbox/README.md"), -1)
 	if len(parts) == 0 {
 		t.Error("the page has no code")
 	}

@@ -58,7 +58,7 @@ func TestAPIRefusesLargeRequests(t *testing.T) {
 	}
 }
 
-// Tests the limits in docs/reference/api.md, except those on errors and large streams.
+// Tests the limits in docs/build/api.md, except those on errors and large streams.
 func TestAPILimits(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()

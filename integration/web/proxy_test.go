@@ -29,7 +29,7 @@ import (
 )
 
 // proxyPage is the manual's page on proxies, whose configuration the test uses.
-const proxyPage = "../../docs/run/proxies.md"
+const proxyPage = "../../docs/run/clients.md"
 
 // nginxPage returns the nginx server blocks from that page, with a certificate and substituted addresses.
 func nginxPage(t *testing.T, upstream string, replace ...string) string {

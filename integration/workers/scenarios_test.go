@@ -353,7 +353,7 @@ func operatorSettings(q *queue) {
 
 // logIn makes the next processes use a user with the rights that the manual gives to a role.
 func logIn(q *queue, role string) {
-	page, err := os.ReadFile("../../docs/reference/workers.md")
+	page, err := os.ReadFile("../../docs/build/workers.md")
 	must.OK(q.t, err)
 	line := regexp.MustCompile(`(?m)^    > ACL SETUSER ` + role + ` (.*)$`).FindSubmatch(page)
 	if line == nil {

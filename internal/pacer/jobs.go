@@ -5,7 +5,7 @@ import "time"
 // Job is a kind of background work.
 type Job uint8
 
-// The jobs. docs/contributing/architecture.md describes them.
+// The jobs. contributing/architecture.md describes them.
 const (
 	Snapshots Job = iota
 	Backups

@@ -1,5 +1,5 @@
 // Package eventstore implements event sourcing on Millrace or Redis. It stores the history of an aggregate, such as an order, as a
-// stream of events, and rebuilds the aggregate's state by replaying them. See docs/build/patterns.md for when that is useful.
+// stream of events, and rebuilds the aggregate's state by replaying them. See messaging/README.md for when that is useful.
 //
 // A Store holds the aggregates of one topic. Event n of an aggregate is the entry n-0 of the stream {topic}.events.<id>, and n is the
 // aggregate's version after that event. The topic holds the same events in the format of messaging.Producer, so a messaging.Consumer

@@ -102,7 +102,7 @@ func TestConsumerOfTopicsReceivesEveryEventInOrder(t *testing.T) {
 	})
 }
 
-// The rules are those of docs/reference/patterns.md.
+// The rules are those of messaging/README.md.
 func TestRestrictedUserUsesAPartitionedStore(t *testing.T) {
 	t.Parallel()
 	const rules = "+@stream +@transaction +@connection -@dangerous +eval +evalsha +pexpire +get +set ~orders ~orders.*"

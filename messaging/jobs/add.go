@@ -30,13 +30,19 @@ const (
 // Options are the options of one job.
 type Options struct {
 	// ID makes it safe to repeat an Add: the queue drops a job of any type whose ID it has seen within its
-	// deduplication window, by default 100 s. With a Delay, the window begins at the due time, and the
-	// queue also drops the job until the other has left the history, by default a day after its end. Aborting
+	// deduplication window, by default 100 s. With a Delay, it drops the job until the other is due, for that
+	// window afterward, and until the other has left the history, by default a day after its end. Aborting
 	// a delayed job frees its ID, and its handler can add a successor under that ID, with the handler's context.
 	// A recurring job needs an ID, as the name of its schedule. Delayed and recurring jobs share one set of
 	// names, which is separate from the IDs of other jobs.
+	//
+	// On a sharded topic, a job is a duplicate only if it also has the same Key. A recurring job
+	// replaces any delayed or recurring job with its name, so give them distinct IDs. A job with a
+	// Delay and one without are never duplicates, and a Delay of 0 is none: pass the result of
+	// time.Until even if it is negative. With a Delay but no ID, Add stops retrying shortly before
+	// the due time.
 	ID    string
-	Delay time.Duration // negative if it has passed, as from time.Until; with Every, the time until the first job
+	Delay time.Duration // negative if it has passed, as from time.Until; with Every, the time until the first job, by default one interval
 
 	// Cron or Every adds the job repeatedly, until Queue.Abort. A program can make the call at each start:
 	// that replaces the data, and keeps the due time unless the rule has changed.
@@ -45,17 +51,39 @@ type Options struct {
 	Every    time.Duration // at least a second
 
 	// Key runs the job after the earlier ones with that key have finished, whatever their types.
+	//
+	// A job that awaits a retry blocks its key.
 	Key string
 	// Priority is from 0 to 255, and the highest runs first. It needs Queue.Prioritized.
+	//
+	// On a sharded topic, it applies within each shard.
 	Priority int
-	// Unique adds no job while one of the same type and value waits for its first delivery. Add then
-	// returns the ID of that job, which keeps its data.
+	// Unique adds no job while one of the same type and value waits for its first delivery. Add
+	// then returns the ID of that job, which keeps its data, and so does a repeat with the same ID.
+	// Any delivery ends the wait, even if the worker returns the job without using an attempt. The
+	// first such Add sets UNIQUEBY on the stream.
 	Unique string
 }
 
 // Add adds a job, with at most one Options, and returns its ID. The job is then on disk, and in a cluster
 // on a quorum. Add retries through an outage until the deadline of ctx, or else for 30 s. If the error
 // wraps messaging.ErrUnconfirmed, the job may have been added; after any other error it was not.
+//
+// Its retries add no duplicate. The ID of a delayed or recurring job is the name of its schedule.
+//
+// If the server would ignore an option, Add adds nothing, and its error wraps
+// errors.ErrUnsupported. It rejects:
+//
+//   - Key on a prioritized queue, and on a sharded topic whose KEY is missing, or is another field
+//     of a job's format;
+//   - Priority on a queue that is not prioritized;
+//   - Key and Priority if the group sorts its jobs in another way, or has consumers and does not
+//     sort them, and if the stream has UNIQUEBY on that field;
+//   - Unique with a one-off Delay, on a sharded topic, on a stream with COMPACTBY or another
+//     UNIQUEBY, and while a group filters on another field.
+//
+// Add reads those settings with XQ.INFO, at most once a second. If that fails, it skips the checks
+// of Key and Priority.
 func (t Type[In, Out]) Add(ctx context.Context, q *Queue, data In, options ...Options) (id string, err error) {
 	id, err = q.add(ctx, t.Name, data, options)
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package jobs runs typed background jobs on Millrace, with retries, delays, cron schedules,
-// uniqueness, results and workflows. See docs/build/go.md for an introduction, and docs/reference/typed-jobs.md.
+// uniqueness, results and workflows. See docs/build/go.md for an introduction.
 //
 // A Type names a kind of job, its data and its result. A Queue holds jobs of any number of types, and
 // Worker runs them with a messaging.Consumer. A handler controls retries with messaging.Permanent,

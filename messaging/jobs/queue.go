@@ -19,6 +19,10 @@ var errNoName = errors.New("the queue has no name")
 type Queue struct {
 	// Prioritized makes the queue run the jobs with the highest Options.Priority first. Otherwise it keeps
 	// the order of each Options.Key; it cannot do both. Set it before first use, in producers and workers.
+	//
+	// To convert an existing queue, stop its workers and unset ORDERBY or PRIORITYBY:
+	//
+	//	millrace group set jobs workers --unset order-by
 	Prioritized bool
 
 	broker     *millrace.Broker
@@ -42,7 +46,8 @@ func Open(url, name string) (*Queue, error) {
 	return q, nil
 }
 
-// NewQueue returns the queue with a name, on a broker that it may share with others.
+// NewQueue returns the queue with a name, on a broker that it may share with others. The broker's
+// Shards and Remember apply.
 func NewQueue(b *millrace.Broker, name string) *Queue {
 	return &Queue{broker: b, name: name, status: messaging.Queue{Broker: b, Topic: name, Group: Group}}
 }
@@ -69,7 +74,8 @@ func (q *Queue) Job(ctx context.Context, id string) (messaging.Job, error) {
 	return q.status.Job(ctx, id)
 }
 
-// Abort cancels a delayed, waiting or running job, or ends a recurring one, and reports whether it did.
+// Abort cancels a delayed, waiting or running job, or ends a recurring one, and reports whether it
+// did. See messaging.Queue.Abort for its effect on a running handler.
 func (q *Queue) Abort(ctx context.Context, id string) (aborted bool, err error) {
 	return q.status.Abort(ctx, id)
 }

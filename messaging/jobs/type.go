@@ -29,6 +29,12 @@ var ErrResultDropped = messaging.ErrResultDropped
 
 // Result blocks until a job is done or ctx is done. If the job is dead, parked, cancelled, unknown or blocked,
 // the error is a *messaging.JobError. A job without a result has the zero value.
+//
+// Result keeps waiting during an outage. It returns ErrResultDropped if the result was too large
+// or could not be encoded. A job that was cancelled before it was due is unknown. So is a finished
+// job in a group without a history, and the error then also wraps messaging.ErrNoHistory. For a
+// step of a Workflow, Result returns as soon as the step is blocked; Job.BlockedBy then names the
+// failed dependency, and Job.Remaining counts those that have not succeeded.
 func (t Type[In, Out]) Result(ctx context.Context, q *Queue, id string) (result Out, err error) {
 	job, err := q.status.Wait(ctx, id)
 	switch {
@@ -54,6 +60,11 @@ type Handler struct {
 
 // Handle returns the Handler that calls f for each attempt at a job of this type. A job whose data
 // cannot be decoded becomes a dead letter at once.
+//
+// A job without the field type or data also becomes a dead letter at once. The data is decoded by
+// messaging.DecodeJSON: null and missing fields yield zero values, and unknown fields are ignored,
+// so validate the data in f. If the type has fewer attempts than the group allows, the dead-reason
+// of its dead letters is "fatal".
 func (t Type[In, Out]) Handle(f func(ctx context.Context, data In) (Out, error)) Handler {
 	_, hasNoResult := any(*new(Out)).(None)
 	handle := messaging.JSON(func(ctx context.Context, _ messaging.Message, data In) error {

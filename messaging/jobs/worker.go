@@ -30,6 +30,21 @@ const (
 )
 
 // Runner is a worker for the jobs of a queue. Set its fields before Run.
+//
+// A refused connection is an ordinary failure, unlike in a plain messaging.Consumer. Only an
+// Unavailable error is retried without using an attempt. Such a job keeps its slot, and is retried
+// even if the group is paused or rate-limited, so the worker pauses once all its jobs fail that
+// way. To return a job without using an attempt or a slot, combine both:
+// RetryAfter(Unavailable(err), delay). Other retries wait in the server however brief they are, and
+// so count toward a rate limit.
+//
+// In a rolling deployment, a worker can receive a type that it does not know. It logs the job, and
+// returns it without using an attempt. The delay is a quarter of the job's age, from 2 s to 5
+// minutes. Meanwhile the job blocks its key, and does not absorb requests with Options.Unique. If
+// no worker will ever know the type, cancel the job.
+//
+// Logger records outages, and failed attempts and dead letters with the job's ID and type.
+// messaging/README.md describes which settings of the group a worker changes.
 type Runner struct {
 	Concurrency int // maximum concurrent handlers; default 16
 	// Prefetch is the most jobs that the worker holds; default Concurrency, so that no job waits behind

@@ -45,7 +45,8 @@ type Step struct {
 	err          error
 }
 
-// ID returns the ID for Type.Result, Queue.Job and Queue.Abort.
+// ID returns the ID for Type.Result, Queue.Job and Queue.Abort: <workflow ID>/<type>/<number>,
+// where the steps of each type count from 0.
 func (s *Step) ID() string { return s.id }
 
 // Step adds a job to a workflow. It runs after the given steps, at most 10,000, have succeeded. Its
@@ -60,6 +61,8 @@ func (t Type[In, Out]) Step(w *Workflow, data In, after ...*Step) *Step {
 
 // Add adds all steps in one transaction. It retries as Type.Add does, and is safe to repeat. If the error
 // wraps messaging.ErrUnconfirmed, the steps may have been added.
+//
+// The queue must be a plain stream, and a restricted user needs +@transaction.
 func (w *Workflow) Add(ctx context.Context) error {
 	if err := w.add(ctx); err != nil {
 		return fmt.Errorf("add workflow %q to %q: %w", w.id, w.queue.name, err)

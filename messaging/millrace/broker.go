@@ -23,9 +23,14 @@ import (
 
 // Broker is a connection to Millrace or Redis. Set its fields before first use.
 type Broker struct {
-	// Remember is the deduplication window: how long the server remembers a message ID, so that publishing it again adds nothing. 0
-	// means the server's default of 100 s, or a day for the topics of an outbox. The maximum is 30 days, or 1 day in Redis. The broker never
-	// shortens the window of an existing topic. Extending it makes the server forget the topic's IDs.
+	// Remember is the deduplication window of every topic that the broker publishes to: how long
+	// the server remembers a message ID, so that publishing it again adds nothing. The maximum is
+	// 30 days, or 1 day in Redis. Extending a window makes the server forget the topic's IDs once.
+	// An existing topic keeps a longer window, provided that the user may read it with
+	// +xinfo|stream. To shorten a window, use XCFGSET.
+	//
+	// With 0, only an outbox extends the window, to a day. The broker otherwise assumes the
+	// server's default of 100 s, so set Remember if stream-idmp-duration has another value.
 	Remember time.Duration
 	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
 	// up to 256, and needs Millrace. Message.Key selects the shard. Existing topics are used as they are, with or
@@ -34,6 +39,10 @@ type Broker struct {
 	// ChangeFeeds makes groups read every compacted topic as a change feed, even if it is compacted later.
 	// Otherwise they do so if its COMPACTBY field is not that of Message.Key. The field is then the default
 	// for Message.Key, and a true TOMBSTONE field is a header. It does not apply to a Consumer with Defaults.
+	//
+	// A change feed is ordered by that field; see "Compacted streams" in
+	// cmd/millrace-bridge/README.md. A Consumer with Defaults, such as a worker of typed jobs, fails
+	// on a compacted topic unless the field is "key".
 	ChangeFeeds bool
 	// Serial makes a group deliver each stream or shard in order, also after a lost reply. On Millrace it
 	// sets EXCLUSIVE, and removes the group's order by a field. It is for programs that read a Source
@@ -60,6 +69,10 @@ type Broker struct {
 }
 
 // New returns a Broker that uses an existing client, which Close closes. The client's own retries should be disabled.
+//
+// Pass a redis.ClusterClient to use a Redis Cluster, or to connect directly to each node of a
+// cluster with "routing: redirect". Such a client resends commands by itself, so a Producer treats
+// any outage as a lost reply.
 func New(c redis.UniversalClient) *Broker {
 	b := &Broker{client: c, resends: resends(c), waits: newWaitSlots(c), configured: map[string]layout{}, maxLens: map[string]int64{}}
 	b.sharer.topics = map[string]*addQueue{}
@@ -85,7 +98,10 @@ func producer(id string) string {
 
 // Publish implements messaging.Broker. The messages of a topic are added in one transaction; in a sharded topic,
 // those of each key. If only some are stored, as at a REFUSE limit, it returns a PartialError.
-// On Millrace, concurrent calls with one message each share round trips.
+//
+// On Millrace, concurrent calls that publish one message each to the same topic share round trips.
+// Each still succeeds, fails or is cancelled independently. A message is sent at once if there is
+// no concurrent call, or if it has 16 KiB or more.
 func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 	ids := make([]string, len(msgs))
 	err := b.publish(ctx, msgs, ids)

@@ -8,11 +8,18 @@
 // sequentially across all members. Without the XQ commands this package emulates that with Redis commands, except for the ordering
 // across members.
 //
-// A Millrace that reports a feature level below 8 causes a permanent error.
+// A Millrace that reports a feature level below 8 causes a permanent error that wraps
+// errors.ErrUnsupported: upgrade the server to 0.8.0 or later, and run "millrace cluster upgrade".
+// The level cannot be checked for a user without INFO.
+//
+// A consumer's read times out only if no data arrives for 11 s. On Millrace, a read returns at most
+// 1 MiB, or one larger message, and the consumer renews the leases during the transfer. If a node
+// loses its quorum, the broker resolves the server's address again, and reconnects.
 //
 // A topic can also be sharded (XQ.TOPIC, or Broker.Shards). The package detects that with XQ.LAYOUT. The topic's KEY then determines the
 // order. If KEY is a field other than key, that field and Message.Key are each other's default. A topic without a KEY keeps no order,
-// and rejects a message with a Key.
+// and rejects a message with a Key with messaging.ErrUnordered, also in a schedule. It accepts dead
+// letters, redrives and the messages of an outbox.
 //
 // Invariants:
 //

@@ -15,18 +15,26 @@ import (
 )
 
 // Once changes data on the server exactly once per message and consumer group, however often the
-// handler runs. change queues commands, which run atomically together with markers that m is done. If
-// m is already done, Once does nothing and returns nil. ctx must derive from the handler's context;
-// otherwise key stands for the group.
+// handler runs. change queues commands, which run atomically together with four small marker keys
+// that record m as done. ctx must derive from the handler's context; otherwise key stands for the
+// group. Call Once at most once per message and hash tag.
 //
 // key is one of the keys that change writes; all of them must be in the same hash slot. The markers
-// expire after keep, which must be longer than the longest possible time until a message is acknowledged.
+// expire after keep, which must be longer than the longest possible time until a message is
+// acknowledged. The outcomes are:
 //
-// Once returns a permanent error if the group has applied the ID of m with other content or another key.
-// If other programs give several messages the same ID, append m.Origin to m.ID.
+//   - If the group has applied the ID of m with the same key, value and headers, Once does nothing
+//     and returns nil. Trace headers and ce-time may differ.
+//   - If the group has applied the ID with other content or another key, the error is permanent. If
+//     other programs give several messages the same ID, append m.Origin to m.ID.
+//   - If only other groups have applied the message, Once applies it.
+//   - If all commands fail, for example with WRONGTYPE, Once returns the error, and a retry runs
+//     them again.
+//   - If only some commands fail, the error is permanent, also after a redrive, because the server
+//     does not roll back a transaction. Complete the change by hand; or undo it, delete the key
+//     that the error names, and redrive.
 //
-// The server does not roll back a transaction in which a command fails. If others have succeeded, the
-// error is permanent, and Once rejects the message until the key that the error names is deleted.
+// If the process crashes or loses the reply just as a command fails, the failure goes unnoticed.
 func (b *Broker) Once(ctx context.Context, key string, m messaging.Message, keep time.Duration, change func(tx redis.Pipeliner) error) error {
 	if m.ID == "" {
 		return messaging.Permanent(errors.New("cannot deduplicate a message without an ID"))

@@ -9,18 +9,31 @@ import (
 )
 
 // Open returns a Broker for the server or cluster at url. It connects lazily. The URL has one of
-// these forms, with rediss:// for TLS:
+// these forms, with special characters in passwords percent-encoded:
 //
 //	redis://user:password@host:6379/0
 //	redis://user:password@node1:6379/0?addr=node2:6379&addr=node3:6379
 //	redis://:sentinelpassword@node1:26379/0?addr=node2:26379&master_name=mymaster&username=user&password=password
 //
-// With the second form the broker uses one node at a time, and moves to the next if that node fails.
-// With the third it uses the master that the Sentinels name. A cluster with "routing: redirect" needs
-// no option.
+// With the second and third form, the broker uses one node at a time, and checks it every second.
+// With the second, it moves to the next node if its node is silent for a second, is down, or has
+// lost its quorum. With the third, it moves when the Sentinels name another master; Publish and
+// Consumer.Run fail at once if all Sentinels reject the login or the name. Commands on the old node
+// get 1.5 s to finish, and are then retried.
 //
-// The options ssl_ca_certs, ssl_certfile and ssl_keyfile name the PEM files of a private CA and of a
-// client certificate. All others, such as pool_size, are those of redis.ParseURL.
+// A cluster with "routing: redirect" needs no option: the broker sends MILLRACE PROXY, so that its
+// node forwards commands. The user needs +millrace|proxy, which +@connection includes. See New to
+// save that network hop.
+//
+// rediss:// selects TLS, for Sentinels and nodes. Each certificate must match the host name under
+// which the server is listed or announced. The options are:
+//
+//   - ssl_ca_certs: the PEM file of a private CA, which is trusted instead of the system's.
+//   - ssl_certfile and ssl_keyfile: the PEM files of a client certificate.
+//   - pool_size: the size of the pool, by default 10 connections per CPU. Each consumer occupies
+//     one.
+//   - read_timeout: the longest wait for a reply, such as 10s; default 5 s.
+//   - The other options of redis.ParseURL.
 func Open(url string) (*Broker, error) {
 	o, cluster, err := parseURL(url)
 	if err != nil {

@@ -26,6 +26,8 @@ type TopicSettings struct {
 	MaxAge   time.Duration
 	MaxBytes int64
 	// DeleteAcked deletes each message as soon as all groups have acknowledged it. It excludes MaxLen.
+	//
+	// Combine it with Refuse for backpressure.
 	DeleteAcked bool
 	// At Refuse messages or RefuseBytes, the topic rejects new messages, and Producer retries them.
 	// Acknowledged messages count until retention has deleted them.

@@ -1,5 +1,5 @@
 // Package outbox implements store-and-forward publishing: it stores messages in a local directory, and forwards them to a messaging
-// system when that is available. A program can thus publish while the system is down or unreachable. See docs/build/patterns.md for
+// system when that is available. A program can thus publish while the system is down or unreachable. See messaging/README.md for
 // when that is useful.
 //
 // Invariants:

@@ -1,5 +1,5 @@
 // Package saga implements the saga pattern: a job of several steps, such as booking a hotel, a flight and a payment, in which either
-// all steps are done, or the completed steps are undone. See docs/build/patterns.md for an example.
+// all steps are done, or the completed steps are undone. See messaging/README.md for an example.
 //
 // A saga is an aggregate of package eventstore. The end of each step is an event, whose data is the state. The event's message in the
 // topic triggers the next step on whichever worker receives it, so nothing has to scan for sagas that a crashed worker has abandoned.

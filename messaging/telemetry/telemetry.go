@@ -20,6 +20,8 @@ import (
 )
 
 // Telemetry holds the providers for spans and metrics.
+//
+// The spans and metrics of a typed job have its type in the attribute messaging.job.type.
 type Telemetry struct {
 	Tracer trace.TracerProvider // default is the global provider
 	Meter  metric.MeterProvider // default is the global provider

@@ -40,8 +40,8 @@ var settings = []Setting{
 	{
 		Name: "partitions", Type: Int, Default: "1", Group: GroupData, Scope: Cluster, Change: Restart,
 		Min: 1, Max: MaxPartitions,
-		Effect: "Number of [partitions](../run/partitions.md) in a new data directory. Partitions run commands in parallel. `auto`: start " +
-			"with one; a cluster splits them automatically.",
+		Effect: "Number of [partitions](../run/partitions.md) in a new data directory. `auto`: start with one; a cluster splits them " +
+			"automatically.",
 		field: func(c *Config) any { return numberOrAuto{&c.Partitions, &c.AutoPartitions} },
 	},
 	{
@@ -60,8 +60,8 @@ var settings = []Setting{
 	},
 	{
 		Name: "zone", Type: Text, Default: "", Group: GroupCluster, Scope: Node, Change: Restart,
-		Effect: "Failure domain of this node, such as a rack or availability zone. The replicas of a partition are placed in different zones. " +
-			"Empty: the node is its own zone.",
+		Effect: "Failure domain of this node, such as a rack or availability zone. A partition's replicas are spread over zones. Empty: the " +
+			"node is its own zone.",
 		field: func(c *Config) any { return &c.Zone },
 	},
 	{
@@ -84,25 +84,24 @@ var settings = []Setting{
 	},
 	{
 		Name: "backup-log", Type: Bool, Default: "no", Group: GroupBackups, Scope: Cluster, Change: Runtime,
-		Effect: "Continuously [archive the log](../run/archive.md) to `backup-to`, within seconds of each write. Enables point-in-time recovery " +
-			"and standby clusters.",
-		field: func(c *Config) any { return &c.BackupLog },
+		Effect: "Continuously [archive the log](../run/backup.md#archiving-the-log) to `backup-to`, within seconds of each write.",
+		field:  func(c *Config) any { return &c.BackupLog },
 	},
 	{
 		Name: "backup-log-within", Type: Millis, Default: "0s", Group: GroupBackups, Scope: Cluster, Change: Runtime,
 		Min: 0, Max: 60 * 60_000,
 		Effect: "Reject writes while the archive lags by more than this. Bounds the RPO and prevents [split " +
-			"brain](../run/archive.md#split-brain-protection). Minimum: 3s; 0: no limit.",
+			"brain](../run/backup.md#split-brain-protection). Minimum: 3s; 0: no limit.",
 		field: func(c *Config) any { return &c.BackupLogWithin },
 	},
 	{
 		Name: "backup-key", Type: Text, Default: "", Group: GroupBackups, Scope: Cluster, Change: Runtime,
-		Effect: "The age public key that [encrypts](../run/archive.md#encryption) everything written to `backup-to`. Empty: no encryption.",
+		Effect: "The age public key that [encrypts](../run/backup.md#encryption) everything written to `backup-to`. Empty: no encryption.",
 		field:  func(c *Config) any { return &c.BackupKey },
 	},
 	{
 		Name: "backup-key-file", Type: Text, Default: "", Group: GroupBackups, Scope: Node, Change: Restart,
-		Effect: "File with the private keys for `backup-key`, in age-keygen format. Needed only by a standby and by commands that read backups.",
+		Effect: "File with the private keys for `backup-key`, in age-keygen format. Needed only to read backups or follow the archive.",
 		field:  func(c *Config) any { return &c.BackupKeyFile },
 	},
 	{
@@ -114,7 +113,7 @@ var settings = []Setting{
 	},
 	{
 		Name: "follow", Type: Bool, Default: "no", Group: GroupBackups, Scope: Node, Change: Restart,
-		Effect: "Start as a [standby](../run/archive.md#standby-clusters) that follows the archive in `backup-to`. Applies only with an empty data " +
+		Effect: "Start as a [standby](../run/backup.md#standby-clusters) that follows the archive in `backup-to`. Applies only with an empty data " +
 			"directory, and not to a node that joins a cluster.",
 		field: func(c *Config) any { return &c.Follow },
 	},
@@ -150,15 +149,14 @@ var settings = []Setting{
 	},
 	{
 		Name: "requirepass", Type: Text, Default: "", Group: GroupClients, Scope: Node, Change: Runtime,
-		Effect: "Password of the `default` user. Empty: no password. Set it in the environment or the file, because all local users can see a command line.",
+		Effect: "Password of the `default` user. Empty: no password.",
 		field:  func(c *Config) any { return &c.RequirePass },
 	},
 	{
 		Name: "sentinel-addr", Type: Text, Default: "", Group: GroupClients, Scope: Node, Change: Restart,
-		Effect: "Address at which the node answers as a [Redis Sentinel](../run/sentinel.md), such as `:26379`. It accepts TLS if `tls-addr` is " +
-			"set. Empty: disabled.",
-		check: isAddrOrEmpty,
-		field: func(c *Config) any { return &c.SentinelAddr },
+		Effect: "Address at which the node answers as a [Redis Sentinel](../run/clients.md#sentinel), such as `:26379`. Empty: disabled.",
+		check:  isAddrOrEmpty,
+		field:  func(c *Config) any { return &c.SentinelAddr },
 	},
 	{
 		Name: "sentinel-name", Type: Text, Default: "mymaster", Group: GroupClients, Scope: Node, Change: Restart,
@@ -168,7 +166,7 @@ var settings = []Setting{
 	},
 	{
 		Name: "sentinel-password", Type: Text, Default: "", Group: GroupClients, Scope: Node, Change: Restart, Secret: true,
-		Effect: "Password for `sentinel-addr`. Empty: no password. Set it in the environment or the file, because all local users can see a command line.",
+		Effect: "Password for `sentinel-addr`. Empty: no password.",
 		field:  func(c *Config) any { return &c.SentinelPassword },
 	},
 	{
@@ -191,9 +189,8 @@ var settings = []Setting{
 	{
 		Name: "maxclients", Type: Int, Default: "10000", Group: GroupClients, Scope: Node, Change: Runtime,
 		Min: 1, Max: math.MaxUint32,
-		Effect: "Maximum number of client connections. Additional clients get an error. Lowered at startup, with a warning, if the open file limit " +
-			"(ulimit -n) is too low.",
-		field: func(c *Config) any { return &c.MaxClients },
+		Effect: "Maximum number of client connections. Lowered at startup, with a warning, if the open file limit (ulimit -n) is too low.",
+		field:  func(c *Config) any { return &c.MaxClients },
 	},
 	{
 		Name: "timeout", Type: Seconds, Default: "0s", Group: GroupClients, Scope: Node, Change: Runtime,
@@ -220,7 +217,7 @@ var settings = []Setting{
 	},
 	{
 		Name: "tls-cert-file", Type: Text, Default: "", Group: GroupTLS, Scope: Node, Change: Runtime, File: true,
-		Effect: "Server certificate for client connections (PEM, including intermediate certificates). It is reloaded when the file changes.",
+		Effect: "Server certificate for client connections (PEM, including intermediate certificates).",
 		field:  func(c *Config) any { return &c.TLSCert },
 	},
 	{
@@ -262,7 +259,7 @@ var settings = []Setting{
 	{
 		Name: "proto-max-bulk-len", Type: Size, Default: "512mb", Group: GroupLimits, Scope: Node, Change: Runtime,
 		Min: 1 << 20, Max: math.MaxInt64,
-		Effect: "Maximum size of a command argument. APPEND, SETRANGE, SETBIT and BITFIELD can create strings of up to 512mb regardless of this setting.",
+		Effect: "Maximum size of a command argument. It does not limit the strings that commands such as APPEND build.",
 		field:  func(c *Config) any { return &c.ProtoMaxBulkLen },
 	},
 	{
@@ -275,8 +272,9 @@ var settings = []Setting{
 		Name: "client-output-buffer-limit", Type: Limits, Group: GroupLimits, Scope: Node, Change: Runtime,
 		separator: " ",
 		Default:   "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60",
-		Effect:    "Maximum size of a client's unsent replies. A client that exceeds it is disconnected. For each client class: hard limit, soft limit, seconds.",
-		field:     func(c *Config) any { return &c.ClientOutputBufferLimit },
+		Effect: "Maximum size of a client's unsent replies. A client that exceeds it is disconnected. For each class: hard limit, soft " +
+			"limit, seconds.",
+		field: func(c *Config) any { return &c.ClientOutputBufferLimit },
 	},
 	{
 		Name: "maxmemory", Type: Size, Default: "0", Group: GroupLimits, Scope: Node, Change: Runtime,
@@ -374,10 +372,9 @@ var settings = []Setting{
 	},
 	{
 		Name: "http-token-key", Type: Text, Default: "", Group: GroupHTTP, Scope: Node, Change: Runtime, Secret: true,
-		Effect: "Key that signs [read tokens](../build/api.md#read-tokens), at least 32 bytes. Empty: tokens are disabled. Set it in the " +
-			"environment or the file.",
-		check: isTokenKey,
-		field: func(c *Config) any { return &c.HTTPTokenKey },
+		Effect: "Key that signs [read tokens](../build/api.md#read-tokens), at least 32 bytes. Empty: tokens are disabled.",
+		check:  isTokenKey,
+		field:  func(c *Config) any { return &c.HTTPTokenKey },
 	},
 	{
 		Name: "http-token-key-alternate", Type: Text, Default: "", Group: GroupHTTP, Scope: Node, Change: Runtime, Secret: true,
@@ -394,9 +391,8 @@ var settings = []Setting{
 	{
 		Name: "metrics-streams", Type: Int, Default: "1000", Group: GroupHTTP, Scope: Node, Change: Runtime,
 		Min: 0, Max: 100_000,
-		Effect: "Maximum number of streams with their own series in `/metrics`. Streams with lagging consumer groups come first, then those with " +
-			"the most new entries.",
-		field: func(c *Config) any { return &c.MetricsStreams },
+		Effect: "Maximum number of streams with their own series in `/metrics`.",
+		field:  func(c *Config) any { return &c.MetricsStreams },
 	},
 	{
 		Name: "group-may-lag", Type: Text, Default: "60s", Group: GroupHTTP, Scope: Cluster, Change: Runtime,
@@ -429,16 +425,15 @@ var settings = []Setting{
 	{
 		Name: "join", Type: Text, Default: "", Group: GroupCluster, Scope: Node, Change: Restart,
 		separator: ",",
-		Effect: "Comma-separated `cluster-addr` addresses of members. A node uses them to join with an empty data " +
-			"directory, and later to find unreachable members. `wait`: wait for `millrace cluster add`.",
+		Effect: "Comma-separated `cluster-addr` addresses of members. A node uses them to [join or create a " +
+			"cluster](../run/cluster.md#create-a-cluster). `wait`: wait for `millrace cluster add`.",
 		check: isJoin,
 		field: func(c *Config) any { return &c.Join },
 	},
 	{
 		Name: "cluster-secret", Type: Text, Default: "", Group: GroupCluster, Scope: Cluster, Change: Restart, Secret: true,
-		Effect: "Shared secret that authenticates the nodes of a cluster to each other. Set it in the environment or the file, because all local " +
-			"users can see a command line.",
-		field: func(c *Config) any { return &c.ClusterSecret },
+		Effect: "Shared secret that authenticates the nodes of a cluster to each other.",
+		field:  func(c *Config) any { return &c.ClusterSecret },
 	},
 	{
 		Name: "cluster-secret-alternate", Type: Text, Default: "", Group: GroupCluster, Scope: Node, Change: Restart, Secret: true,
@@ -496,7 +491,7 @@ var settings = []Setting{
 	{
 		Name: "databases", Type: Int, Default: "16", Group: GroupStreams, Scope: Cluster, Change: Restart,
 		Min: 1, Max: 10000,
-		Effect: "Number of databases for SELECT. It can only be increased, and a cluster keeps the value of its first node.",
+		Effect: "Number of databases for SELECT. It can only be increased.",
 		field:  func(c *Config) any { return &c.Databases },
 	},
 	{
@@ -507,8 +502,8 @@ var settings = []Setting{
 	{
 		Name: "stream-memory", Type: Text, Default: StreamMemoryAuto, Group: GroupStreams, Scope: Cluster, Change: Runtime,
 		portable: portableStreamMemory,
-		Effect: "Memory budget for stream entries: `auto`, a size, or `all` for no limit. Beyond it, the oldest entries move to disk. See [tiered " +
-			"storage](../run/disk-streams.md).",
+		Effect: "Memory budget for stream entries: `auto`, a size, or `all` for no limit. Beyond it, the oldest entries [move to " +
+			"disk](../run/storage.md#tiered-storage).",
 		check: isStreamMemory,
 		field: func(c *Config) any { return &c.StreamMemory },
 	},

@@ -14,7 +14,7 @@ import (
 // pingReply is the reply to the PING that precedes the commands of a request.
 const pingReply = "+OK\r\n"
 
-// refusals has a request for each API error in docs/reference/api.md, keyed by its code, its status and the error prefix that a Redis
+// refusals has a request for each API error in docs/build/api.md, keyed by its code, its status and the error prefix that a Redis
 // client gets. The default path reads a stream.
 var refusals = map[string]struct {
 	replies      string // the node's replies to the request's commands
@@ -51,10 +51,10 @@ var refusals = map[string]struct {
 
 var quoted = regexp.MustCompile("`([A-Z]+)`")
 
-// documented returns the errors in the table in docs/reference/api.md, as keys of refusals.
+// documented returns the errors in the table in docs/build/api.md, as keys of refusals.
 func documented(t *testing.T) (keys []string) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/reference/api.md")
+	page, err := os.ReadFile("../../docs/build/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,13 +79,13 @@ func documented(t *testing.T) (keys []string) {
 func TestErrorsOfTheAPIAreAsDocumented(t *testing.T) {
 	keys := documented(t)
 	if len(keys) != len(refusals) {
-		t.Errorf("docs/reference/api.md has %d errors, the test %d", len(keys), len(refusals))
+		t.Errorf("docs/build/api.md has %d errors, the test %d", len(keys), len(refusals))
 	}
 	for _, key := range keys {
 		t.Run(key, func(t *testing.T) {
 			c, known := refusals[key]
 			if !known {
-				t.Fatal("docs/reference/api.md has this error, the test does not")
+				t.Fatal("docs/build/api.md has this error, the test does not")
 			}
 			node := &fake{serves: !c.starting, replies: c.replies}
 			url := "http://" + serve(t, node) + cmp.Or(c.path, "/v1/streams/s/entries")

@@ -15,7 +15,7 @@ import (
 const DirectAlign = 4096
 
 // direct is a second descriptor of a file, opened with O_DIRECT and O_DSYNC. Its writes need a third less CPU time and latency than
-// pwrite plus fdatasync (measured with 64 KiB on ext4; see docs/contributing/decisions.md).
+// pwrite plus fdatasync (measured with 64 KiB on ext4; see contributing/decisions.md).
 type direct struct {
 	once sync.Once
 	mu   sync.RWMutex // held for writing while f is set to nil

@@ -9,7 +9,7 @@ type onceReader interface {
 
 // Once returns a reader for a single pass over f, in large page-aligned reads. Where the platform supports it, the reads do not add
 // pages to the page cache. At startup this saves memory that the state will soon need, and obtaining fresh memory is slow (see
-// docs/contributing/decisions.md).
+// contributing/decisions.md).
 func Once(f File) io.ReaderAt {
 	if o, ok := f.(onceReader); ok {
 		return once{o}

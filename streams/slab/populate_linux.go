@@ -30,7 +30,7 @@ var collapsed atomic.Uintptr
 
 // collapse asks the kernel to back b with huge pages, which shortens startup by a seventh. It does so only where the heap is growing.
 // At lower addresses the heap may have returned pages to the OS, and a huge page would make them resident again
-// (docs/contributing/decisions.md). If a huge page extends beyond b, the heap will use that part next.
+// (contributing/decisions.md). If a huge page extends beyond b, the heap will use that part next.
 func collapse(b []byte) {
 	begin := uintptr(unsafe.Pointer(unsafe.SliceData(b)))
 	for page := begin &^ (hugePage - 1); page < begin+uintptr(len(b)); page += hugePage {

@@ -25,7 +25,8 @@ type CreateGroupRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	// The position after which the group starts. Default: the start of the stream. Use $ for new entries only.
+	// The position after which the group starts. Default: the start of the stream. Use $ for new entries only. A time that is over a
+	// minute in the future is rejected.
 	After         string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -185,24 +186,35 @@ type ConsumeRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	// The consumer's name. If empty, a consumer is created for this call.
+	// The consumer's name. If empty, a consumer is created for this call. In an exclusive group, a named consumer keeps its lease
+	// after the call, so other consumers wait until that lease ends.
 	Consumer string `protobuf:"bytes,3,opt,name=consumer,proto3" json:"consumer,omitempty"`
-	// The maximum number of pending entries for the consumer. Default: 100.
+	// The maximum number of pending entries for the consumer. Default: 100. Report on each entry in the call that delivered it: the
+	// separate calls Acknowledge and Release do not free its place.
 	MaxPending int32 `protobuf:"varint,4,opt,name=max_pending,json=maxPending,proto3" json:"max_pending,omitempty"`
 	// The time after which an unacknowledged entry is redelivered to another consumer. Default: 30000. A group's ACKWAIT
 	// overrides it.
 	ClaimAfterMs int64 `protobuf:"varint,5,opt,name=claim_after_ms,json=claimAfterMs,proto3" json:"claim_after_ms,omitempty"`
-	// The IDs of entries to acknowledge, to release, and to extend because the consumer is still processing them.
+	// The IDs of entries to acknowledge.
 	Acknowledge []string `protobuf:"bytes,6,rep,name=acknowledge,proto3" json:"acknowledge,omitempty"`
-	Release     []string `protobuf:"bytes,7,rep,name=release,proto3" json:"release,omitempty"`
-	Extend      []string `protobuf:"bytes,8,rep,name=extend,proto3" json:"extend,omitempty"`
+	// The IDs of entries to release. They are redelivered immediately, and the attempt does not count.
+	Release []string `protobuf:"bytes,7,rep,name=release,proto3" json:"release,omitempty"`
+	// The IDs of entries to extend, because the consumer is still processing them.
+	Extend []string `protobuf:"bytes,8,rep,name=extend,proto3" json:"extend,omitempty"`
 	// The result of each job in acknowledge, and the progress of the only job in extend. See Acknowledge and Extend.
 	Results  [][]byte `protobuf:"bytes,9,rep,name=results,proto3" json:"results,omitempty"`
 	Progress []byte   `protobuf:"bytes,10,opt,name=progress,proto3,oneof" json:"progress,omitempty"`
 	// The IDs of entries whose attempt has failed. A work queue retries them after its backoff, or dead-letters them at its limit.
+	// The attempt counts. A group without ack_wait_ms redelivers them immediately. If the group has the setting batch or exclusive,
+	// list the later entries that the consumer abandons in release of the same request.
 	Fail []string `protobuf:"bytes,11,rep,name=fail,proto3" json:"fail,omitempty"`
-	// In the first request: if the client disconnects or cancels the call, its unacknowledged entries are treated like those
-	// in fail. To stop without using up attempts, close the sending side and wait for the call to end.
+	// In the first request: if the connection closes, the client cancels the call, or the call's deadline passes, its unacknowledged
+	// entries are treated like those in fail. Without this option they are released, so a job that crashes its workers never reaches
+	// max_deliveries.
+	//
+	// The failure also counts for jobs that the worker has not started, so set max_pending to the number of jobs that it runs at
+	// once. If the group has the setting batch or exclusive, it counts only for the first unfinished job. To stop without using up
+	// attempts, close the sending side and wait for the call to end.
 	FailOnDisconnect bool `protobuf:"varint,12,opt,name=fail_on_disconnect,json=failOnDisconnect,proto3" json:"fail_on_disconnect,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -329,7 +341,8 @@ type ConsumeResponse struct {
 	Acknowledged []string `protobuf:"bytes,2,rep,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	// Entries that this consumer no longer owns, because another consumer claimed them or they were canceled.
 	Lost []string `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`
-	// Whether the entries were acknowledged without their results, because memory or the disk is full.
+	// Whether the entries were acknowledged without their results, because memory or the disk is full. The jobs then have
+	// result_dropped.
 	ResultsDropped bool `protobuf:"varint,4,opt,name=results_dropped,json=resultsDropped,proto3" json:"results_dropped,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -530,7 +543,9 @@ type AcknowledgeRequest struct {
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
 	Ids    []string               `protobuf:"bytes,3,rep,name=ids,proto3" json:"ids,omitempty"`
-	// No results, or one for each ID, of at most 64 KiB. They are kept only if the group has the setting history_ms.
+	// No results, or one for each ID, of at most 64 KiB. They are kept only if the group has the setting history_ms. If memory or the
+	// disk is full, a result above 1 KiB fails the call with RESOURCE_EXHAUSTED (status 429): repeat it without results. Consume does
+	// so automatically, and sets results_dropped.
 	Results       [][]byte `protobuf:"bytes,4,rep,name=results,proto3" json:"results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1123,7 +1138,8 @@ type SetPositionRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	// The position after which the group resumes. Default: the start of the stream. Use $ for new entries only.
+	// The position after which the group resumes. Default: the start of the stream. Use $ for new entries only. A time that is over a
+	// minute in the future is rejected.
 	After         string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2156,7 +2172,8 @@ type UpdateSettingsRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	// The settings to set.
+	// The settings to set. Some are pairs, such as max_deliveries and dead_letter_stream, or rate and rate_window_ms. If a request
+	// sets only one of the two, the node reads the current value of the other, which also requires the permission +xq.info.
 	Settings *QueueSettings `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
 	// The names of the settings to turn off. Either name of a pair, such as rate and rate_window_ms, turns off both.
 	Unset         []string `protobuf:"bytes,4,rep,name=unset,proto3" json:"unset,omitempty"`

@@ -43,11 +43,22 @@ const (
 //
 // A consumer group distributes the entries of a stream among its consumers. Each entry is delivered to one consumer, and
 // stays pending until it is acknowledged.
+//
+// Each call requires the permission for the command that does the same work, such as +xack for Acknowledge.
 type GroupsClient interface {
 	// Creates a group, and the stream if it does not exist.
 	Create(ctx context.Context, in *CreateGroupRequest, opts ...grpc.CallOption) (*CreateGroupResponse, error)
-	// Streams entries to a consumer, with at most max_pending unacknowledged at a time. When the call ends for any reason, its
-	// unacknowledged entries are immediately redelivered to other consumers, unless fail_on_disconnect applies.
+	// Streams entries to a consumer, with at most max_pending unacknowledged at a time. The first request specifies what to consume,
+	// and later requests report on the entries.
+	//
+	// The call releases its unacknowledged entries if the client closes the sending side and waits for the call to end, or if the
+	// node shuts down or ends the call with an error, such as for an invalid ID. For a client that disconnects, see
+	// fail_on_disconnect. If the client hangs, the network drops its packets, or the node crashes, the entries time out, and the
+	// attempt counts.
+	//
+	// It also requires the permissions +xack +xq.nack +xq.touch to report on entries, and +xpending +xgroup|delconsumer to delete a
+	// consumer that has no name. Without +client|id +client|unblock, the call takes up to 5 seconds to end, or to handle a request
+	// with both fail and release.
 	Consume(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ConsumeRequest, ConsumeResponse], error)
 	// Delivers entries to a consumer.
 	Read(ctx context.Context, in *ReadGroupRequest, opts ...grpc.CallOption) (*ReadGroupResponse, error)
@@ -75,7 +86,7 @@ type GroupsClient interface {
 	GetSettings(ctx context.Context, in *GetSettingsRequest, opts ...grpc.CallOption) (*QueueSettings, error)
 	// Changes the named settings of a group, and keeps the others. If the result is not a valid combination, nothing changes.
 	UpdateSettings(ctx context.Context, in *UpdateSettingsRequest, opts ...grpc.CallOption) (*UpdateSettingsResponse, error)
-	// Moves dead letters back to the group, which delivers them again.
+	// Moves dead letters back to the group, which delivers them again. It also requires the permission +xq.info.
 	Redrive(ctx context.Context, in *RedriveRequest, opts ...grpc.CallOption) (*RedriveResponse, error)
 }
 
@@ -256,11 +267,22 @@ func (c *groupsClient) Redrive(ctx context.Context, in *RedriveRequest, opts ...
 //
 // A consumer group distributes the entries of a stream among its consumers. Each entry is delivered to one consumer, and
 // stays pending until it is acknowledged.
+//
+// Each call requires the permission for the command that does the same work, such as +xack for Acknowledge.
 type GroupsServer interface {
 	// Creates a group, and the stream if it does not exist.
 	Create(context.Context, *CreateGroupRequest) (*CreateGroupResponse, error)
-	// Streams entries to a consumer, with at most max_pending unacknowledged at a time. When the call ends for any reason, its
-	// unacknowledged entries are immediately redelivered to other consumers, unless fail_on_disconnect applies.
+	// Streams entries to a consumer, with at most max_pending unacknowledged at a time. The first request specifies what to consume,
+	// and later requests report on the entries.
+	//
+	// The call releases its unacknowledged entries if the client closes the sending side and waits for the call to end, or if the
+	// node shuts down or ends the call with an error, such as for an invalid ID. For a client that disconnects, see
+	// fail_on_disconnect. If the client hangs, the network drops its packets, or the node crashes, the entries time out, and the
+	// attempt counts.
+	//
+	// It also requires the permissions +xack +xq.nack +xq.touch to report on entries, and +xpending +xgroup|delconsumer to delete a
+	// consumer that has no name. Without +client|id +client|unblock, the call takes up to 5 seconds to end, or to handle a request
+	// with both fail and release.
 	Consume(grpc.BidiStreamingServer[ConsumeRequest, ConsumeResponse]) error
 	// Delivers entries to a consumer.
 	Read(context.Context, *ReadGroupRequest) (*ReadGroupResponse, error)
@@ -288,7 +310,7 @@ type GroupsServer interface {
 	GetSettings(context.Context, *GetSettingsRequest) (*QueueSettings, error)
 	// Changes the named settings of a group, and keeps the others. If the result is not a valid combination, nothing changes.
 	UpdateSettings(context.Context, *UpdateSettingsRequest) (*UpdateSettingsResponse, error)
-	// Moves dead letters back to the group, which delivers them again.
+	// Moves dead letters back to the group, which delivers them again. It also requires the permission +xq.info.
 	Redrive(context.Context, *RedriveRequest) (*RedriveResponse, error)
 	mustEmbedUnimplementedGroupsServer()
 }

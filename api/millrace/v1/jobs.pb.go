@@ -163,7 +163,8 @@ type Job struct {
 	Result   []byte `protobuf:"bytes,9,opt,name=result,proto3,oneof" json:"result,omitempty"`
 	// The ID of the job's dead letter.
 	DeadId *string `protobuf:"bytes,10,opt,name=dead_id,json=deadId,proto3,oneof" json:"dead_id,omitempty"`
-	// The job's new ID, if a redrive has added it to the stream again.
+	// The job's new ID, if a redrive has added it to the stream again. The old ID stays dead, so a client with a read token needs a
+	// token for the new ID.
 	RedrivenAs *string `protobuf:"bytes,11,opt,name=redriven_as,json=redrivenAs,proto3,oneof" json:"redriven_as,omitempty"`
 	// True if the job is done, but its result could not be stored, usually because it was too large.
 	ResultDropped *bool `protobuf:"varint,12,opt,name=result_dropped,json=resultDropped,proto3,oneof" json:"result_dropped,omitempty"`

@@ -34,16 +34,26 @@ const (
 //
 // A job is an entry in a work queue. The queue keeps the states and results of finished jobs only if it has the setting
 // history_ms.
+//
+// Each call requires the permission for the command that does the same work, such as +xq.job for Get and Follow.
 type JobsClient interface {
 	// Returns the state of a job, with its error, progress or result.
 	Get(ctx context.Context, in *JobRequest, opts ...grpc.CallOption) (*Job, error)
 	// Returns the state of a schedule, or of the latest job that it has added.
 	GetByName(ctx context.Context, in *NamedJobRequest, opts ...grpc.CallOption) (*Job, error)
 	// Streams the state of a job, and then its changes. The call ends after a state other than scheduled, waiting, running or retrying,
-	// or when the job is blocked. Changes in quick succession may be combined.
+	// or when the job is blocked. Changes in quick succession may be combined. A job that waits for others is sent whenever remaining
+	// or blocked_by changes in its waits. The call continues through a failover, and a reconnect begins with the current state. Over
+	// HTTP, the last server-sent event is end, with the final state or blocked as its reason, and an EventSource then stops.
+	//
+	// The first 256 concurrent calls on a node each use a connection that counts toward maxclients. Further calls poll once a second,
+	// as do calls before the first worker starts, and calls for a schedule of a topic.
 	Follow(ctx context.Context, in *JobRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Job], error)
-	// Cancels a job and deletes its entry, for all groups. If the job is running, its worker's next Extend reports it as lost.
-	// Jobs that wait for it are cancelled too, unless they have ALWAYS.
+	// Cancels a job and deletes its entry, for all groups. This works even if a redrive has given the job a new ID. If the job is
+	// running, its worker's next Extend reports it as lost. Jobs that wait for it are cancelled too, unless they have ALWAYS.
+	//
+	// It also requires the permission +xdel. If the job has finished or is given by name, it requires +xq.info +xq.job too, and for a
+	// name +xq.cancel.
 	Cancel(ctx context.Context, in *CancelJobRequest, opts ...grpc.CallOption) (*CancelJobResponse, error)
 	// Returns a page of the jobs in one state, the finished ones newest first.
 	List(ctx context.Context, in *ListJobsRequest, opts ...grpc.CallOption) (*ListJobsResponse, error)
@@ -147,16 +157,26 @@ func (c *jobsClient) Retry(ctx context.Context, in *RetryJobRequest, opts ...grp
 //
 // A job is an entry in a work queue. The queue keeps the states and results of finished jobs only if it has the setting
 // history_ms.
+//
+// Each call requires the permission for the command that does the same work, such as +xq.job for Get and Follow.
 type JobsServer interface {
 	// Returns the state of a job, with its error, progress or result.
 	Get(context.Context, *JobRequest) (*Job, error)
 	// Returns the state of a schedule, or of the latest job that it has added.
 	GetByName(context.Context, *NamedJobRequest) (*Job, error)
 	// Streams the state of a job, and then its changes. The call ends after a state other than scheduled, waiting, running or retrying,
-	// or when the job is blocked. Changes in quick succession may be combined.
+	// or when the job is blocked. Changes in quick succession may be combined. A job that waits for others is sent whenever remaining
+	// or blocked_by changes in its waits. The call continues through a failover, and a reconnect begins with the current state. Over
+	// HTTP, the last server-sent event is end, with the final state or blocked as its reason, and an EventSource then stops.
+	//
+	// The first 256 concurrent calls on a node each use a connection that counts toward maxclients. Further calls poll once a second,
+	// as do calls before the first worker starts, and calls for a schedule of a topic.
 	Follow(*JobRequest, grpc.ServerStreamingServer[Job]) error
-	// Cancels a job and deletes its entry, for all groups. If the job is running, its worker's next Extend reports it as lost.
-	// Jobs that wait for it are cancelled too, unless they have ALWAYS.
+	// Cancels a job and deletes its entry, for all groups. This works even if a redrive has given the job a new ID. If the job is
+	// running, its worker's next Extend reports it as lost. Jobs that wait for it are cancelled too, unless they have ALWAYS.
+	//
+	// It also requires the permission +xdel. If the job has finished or is given by name, it requires +xq.info +xq.job too, and for a
+	// name +xq.cancel.
 	Cancel(context.Context, *CancelJobRequest) (*CancelJobResponse, error)
 	// Returns a page of the jobs in one state, the finished ones newest first.
 	List(context.Context, *ListJobsRequest) (*ListJobsResponse, error)

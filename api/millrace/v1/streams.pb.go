@@ -33,8 +33,11 @@ type AppendRequest struct {
 	IdempotencyKey string `protobuf:"bytes,5,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	// Trims the oldest entries, keeping this many or slightly more. 0 disables trimming. On a topic it applies to each shard.
 	MaxLength int64 `protobuf:"varint,6,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
-	// Makes the stream expire this long after the entry is added, with its groups and schedules. A failed or repeated request leaves
-	// the TTL unchanged, and so does 0. On a topic it must be 0.
+	// Makes the stream expire this long after the entry is added, with its groups and schedules. The TTL is set atomically with the
+	// append. A failed or repeated request leaves the TTL unchanged, and so does 0. On a topic it must be 0.
+	//
+	// An append with a TTL runs as a script, and can have at most 3,900 fields. It also requires the permissions +eval +pexpire, both
+	// read and write access to the key, and with a producer +xinfo|stream.
 	TtlMs         int64 `protobuf:"varint,7,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -172,7 +175,8 @@ type AppendBatchRequest struct {
 	// Trims the oldest entries, keeping this many or slightly more. 0 disables trimming. On a topic it applies to each shard.
 	MaxLength int64 `protobuf:"varint,4,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
 	// Makes the stream expire this long after the entries are added, with its groups and schedules. A request that adds nothing
-	// leaves the TTL unchanged, and so does 0. On a topic it must be 0.
+	// leaves the TTL unchanged, and so does 0. On a topic it must be 0. The field limit and the permissions are those of ttl_ms in
+	// Append.
 	TtlMs         int64 `protobuf:"varint,5,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -654,16 +658,19 @@ func (x *GetLatestResponse) GetEntry() *Entry {
 type FollowRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	// The position after which to start. Default: the start of the stream. Use $ for new entries only.
+	// The position after which to start. Default: the start of the stream. Use $ for new entries only. On a topic, resume only from
+	// an ID that Read or Follow returned, never from the ID of an append: another shard can still add an entry with a lower ID, and
+	// you would miss that entry.
 	After string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
 	// Filters of the form field=pattern, such as type=order.*.paid. Patterns for one field are alternatives, and all fields must
 	// match.
 	Filter []string `protobuf:"bytes,3,rep,name=filter,proto3" json:"filter,omitempty"`
 	// Ends the call with the first entry that has a field of this name, whatever its value. That entry is sent even if it does not
-	// match the filters.
+	// match the filters. To read later entries, make a new call with that entry's ID as after.
 	EndField string `protobuf:"bytes,4,opt,name=end_field,json=endField,proto3" json:"end_field,omitempty"`
-	// Ends the call when the stream is deleted or expires. If the stream does not exist yet, the call waits for it, unless after is
-	// an entry's ID.
+	// Ends the call when the stream is deleted or expires. If the stream does not exist yet, the call waits for it. But if after is
+	// an entry's ID, the stream must have existed before, so a missing stream counts as deleted. It requires the permission
+	// +xinfo|stream.
 	EndOnDelete   bool `protobuf:"varint,5,opt,name=end_on_delete,json=endOnDelete,proto3" json:"end_on_delete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -737,12 +744,16 @@ func (x *FollowRequest) GetEndOnDelete() bool {
 type FollowResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Entries []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Pass this as after to resume from the end of this response. The first response includes it even if there are no entries.
+	// Pass this as after to resume from the end of this response. The first response includes it even if there are no entries. Over
+	// HTTP, a response without entries is the event position, which has empty data, and the position as its event ID.
 	Position string `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// If set, the stream was trimmed past this position. Entries between it and the first entry of this response may be missing.
-	// On a compacted stream it is also set if the client may have missed a tombstone, and so the deletion of a key.
+	// If set, the stream, or any shard of a topic, was trimmed past this position. Entries between it and the first entry of this
+	// response may be missing. On a compacted stream it is also set if the client may have missed a tombstone, and so the deletion of
+	// a key. Over HTTP, it is the event trimmed, with data such as {"after": "1797870674437-0"}.
 	TrimmedAfter string `protobuf:"bytes,3,opt,name=trimmed_after,json=trimmedAfter,proto3" json:"trimmed_after,omitempty"`
-	// Set in the last response of a call that has reached its end: "field" for end_field, or "deleted" for end_on_delete.
+	// Set in the last response of a call that has reached its end: "field" for end_field, or "deleted" for end_on_delete. Over HTTP,
+	// it is the event end, with data such as {"reason": "field"}. A client that reconnects after that event, or after the entry with
+	// the end field, receives status 204, which stops an EventSource from reconnecting.
 	End           string `protobuf:"bytes,4,opt,name=end,proto3" json:"end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1136,7 +1147,7 @@ type TrimRequest struct {
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	// The number of entries to keep; on a topic, in each shard.
 	MaxLength *int64 `protobuf:"varint,2,opt,name=max_length,json=maxLength,proto3,oneof" json:"max_length,omitempty"`
-	// The position before which all entries are deleted.
+	// The position before which all entries are deleted. A time that is over a minute in the future is rejected.
 	Before string `protobuf:"bytes,3,opt,name=before,proto3" json:"before,omitempty"`
 	// Whether to keep entries that a group has not acknowledged.
 	AcknowledgedOnly bool `protobuf:"varint,4,opt,name=acknowledged_only,json=acknowledgedOnly,proto3" json:"acknowledged_only,omitempty"`

@@ -46,20 +46,34 @@ const (
 // A stream is a sequence of entries, ordered by ID.
 //
 // A position in a stream is an ID, a time such as 2026-12-24T18:00:00Z, or that time as Unix milliseconds.
+//
+// Each call requires the permission for the command that does the same work, such as +xadd for Append.
 type StreamsClient interface {
 	// Appends an entry to a stream. The entry is on disk before the response is sent; in a cluster, on a quorum of replicas.
 	Append(ctx context.Context, in *AppendRequest, opts ...grpc.CallOption) (*AppendResponse, error)
-	// Appends entries atomically, in one transaction. On a topic, that holds for the entries with the same value of its key.
+	// Appends several entries in one transaction. The batch is atomic, unless the stream reaches its refuse_length or refuse_bytes
+	// partway through, or is a topic, where only entries with the same value of its key are added atomically. If only part of a batch
+	// is stored, the error is UNCERTAIN. Give the entries idempotency keys from the first attempt, so that you can repeat the batch
+	// without adding duplicates.
+	//
+	// It also requires the permissions +multi +exec, and on a topic +xq.layout.
 	AppendBatch(ctx context.Context, in *AppendBatchRequest, opts ...grpc.CallOption) (*AppendBatchResponse, error)
 	// Appends entries in a pipeline, without waiting for each response. Responses are sent in request order.
 	AppendStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AppendRequest, AppendStreamResponse], error)
-	// Returns a range of entries, oldest or newest first.
+	// Returns a range of entries, oldest or newest first. On a compacted stream, it also requires the permissions +xinfo|stream
+	// +xq.info, to detect missed deletions.
 	Read(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (*ReadResponse, error)
 	// Returns the latest entry for a value of the compact_by field. It fails with UNAVAILABLE while the stream is being indexed.
 	GetLatest(ctx context.Context, in *GetLatestRequest, opts ...grpc.CallOption) (*GetLatestResponse, error)
 	// Streams the entries after a position, and then each new entry, until the client ends the call or the requested end is reached.
+	// Over HTTP, each entry is an unnamed server-sent event, with the entry's ID as its event ID. To resume, send the last event ID
+	// as the header Last-Event-ID, or as after. The fields of the response describe the events position, trimmed and end. An error
+	// ends the call with the event failure.
+	//
+	// It requires the permission +xread. On a compacted stream, it also requires +xinfo|stream +xq.info, to detect missed deletions,
+	// and on a topic +xq.trimmed, to detect that a single shard was trimmed.
 	Follow(ctx context.Context, in *FollowRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowResponse], error)
-	// Returns the streams whose names match a pattern.
+	// Returns the streams whose names match a pattern. It requires the permission +millrace|streams.
 	List(ctx context.Context, in *ListStreamsRequest, opts ...grpc.CallOption) (*ListStreamsResponse, error)
 	// Returns the length of a stream, and its first and last IDs.
 	Info(ctx context.Context, in *StreamInfoRequest, opts ...grpc.CallOption) (*StreamInfo, error)
@@ -67,7 +81,7 @@ type StreamsClient interface {
 	Trim(ctx context.Context, in *TrimRequest, opts ...grpc.CallOption) (*TrimResponse, error)
 	// Deletes entries by ID.
 	DeleteEntries(ctx context.Context, in *DeleteEntriesRequest, opts ...grpc.CallOption) (*DeleteEntriesResponse, error)
-	// Deletes a stream and its consumer groups.
+	// Deletes a stream and its consumer groups. It also requires the permission +type.
 	Delete(ctx context.Context, in *DeleteStreamRequest, opts ...grpc.CallOption) (*DeleteStreamResponse, error)
 	// Creates a topic: a stream whose entries are spread over shards, and so over partitions. All other calls accept its name. Repeating
 	// the same definition succeeds.
@@ -81,7 +95,7 @@ type StreamsClient interface {
 	// Schedules an entry to be appended later, once or repeatedly. It replaces a schedule with the same name, and creates the stream if
 	// it does not exist.
 	CreateSchedule(ctx context.Context, in *CreateScheduleRequest, opts ...grpc.CallOption) (*CreateScheduleResponse, error)
-	// Returns the schedules of a stream, in the order in which they are due.
+	// Returns the schedules of a stream, in the order in which they are due. It omits jobs that wait for other jobs.
 	ListSchedules(ctx context.Context, in *ListSchedulesRequest, opts ...grpc.CallOption) (*ListSchedulesResponse, error)
 	// Cancels a schedule. Entries that it has appended stay in the stream.
 	CancelSchedule(ctx context.Context, in *CancelScheduleRequest, opts ...grpc.CallOption) (*CancelScheduleResponse, error)
@@ -294,20 +308,34 @@ func (c *streamsClient) CancelSchedule(ctx context.Context, in *CancelScheduleRe
 // A stream is a sequence of entries, ordered by ID.
 //
 // A position in a stream is an ID, a time such as 2026-12-24T18:00:00Z, or that time as Unix milliseconds.
+//
+// Each call requires the permission for the command that does the same work, such as +xadd for Append.
 type StreamsServer interface {
 	// Appends an entry to a stream. The entry is on disk before the response is sent; in a cluster, on a quorum of replicas.
 	Append(context.Context, *AppendRequest) (*AppendResponse, error)
-	// Appends entries atomically, in one transaction. On a topic, that holds for the entries with the same value of its key.
+	// Appends several entries in one transaction. The batch is atomic, unless the stream reaches its refuse_length or refuse_bytes
+	// partway through, or is a topic, where only entries with the same value of its key are added atomically. If only part of a batch
+	// is stored, the error is UNCERTAIN. Give the entries idempotency keys from the first attempt, so that you can repeat the batch
+	// without adding duplicates.
+	//
+	// It also requires the permissions +multi +exec, and on a topic +xq.layout.
 	AppendBatch(context.Context, *AppendBatchRequest) (*AppendBatchResponse, error)
 	// Appends entries in a pipeline, without waiting for each response. Responses are sent in request order.
 	AppendStream(grpc.BidiStreamingServer[AppendRequest, AppendStreamResponse]) error
-	// Returns a range of entries, oldest or newest first.
+	// Returns a range of entries, oldest or newest first. On a compacted stream, it also requires the permissions +xinfo|stream
+	// +xq.info, to detect missed deletions.
 	Read(context.Context, *ReadRequest) (*ReadResponse, error)
 	// Returns the latest entry for a value of the compact_by field. It fails with UNAVAILABLE while the stream is being indexed.
 	GetLatest(context.Context, *GetLatestRequest) (*GetLatestResponse, error)
 	// Streams the entries after a position, and then each new entry, until the client ends the call or the requested end is reached.
+	// Over HTTP, each entry is an unnamed server-sent event, with the entry's ID as its event ID. To resume, send the last event ID
+	// as the header Last-Event-ID, or as after. The fields of the response describe the events position, trimmed and end. An error
+	// ends the call with the event failure.
+	//
+	// It requires the permission +xread. On a compacted stream, it also requires +xinfo|stream +xq.info, to detect missed deletions,
+	// and on a topic +xq.trimmed, to detect that a single shard was trimmed.
 	Follow(*FollowRequest, grpc.ServerStreamingServer[FollowResponse]) error
-	// Returns the streams whose names match a pattern.
+	// Returns the streams whose names match a pattern. It requires the permission +millrace|streams.
 	List(context.Context, *ListStreamsRequest) (*ListStreamsResponse, error)
 	// Returns the length of a stream, and its first and last IDs.
 	Info(context.Context, *StreamInfoRequest) (*StreamInfo, error)
@@ -315,7 +343,7 @@ type StreamsServer interface {
 	Trim(context.Context, *TrimRequest) (*TrimResponse, error)
 	// Deletes entries by ID.
 	DeleteEntries(context.Context, *DeleteEntriesRequest) (*DeleteEntriesResponse, error)
-	// Deletes a stream and its consumer groups.
+	// Deletes a stream and its consumer groups. It also requires the permission +type.
 	Delete(context.Context, *DeleteStreamRequest) (*DeleteStreamResponse, error)
 	// Creates a topic: a stream whose entries are spread over shards, and so over partitions. All other calls accept its name. Repeating
 	// the same definition succeeds.
@@ -329,7 +357,7 @@ type StreamsServer interface {
 	// Schedules an entry to be appended later, once or repeatedly. It replaces a schedule with the same name, and creates the stream if
 	// it does not exist.
 	CreateSchedule(context.Context, *CreateScheduleRequest) (*CreateScheduleResponse, error)
-	// Returns the schedules of a stream, in the order in which they are due.
+	// Returns the schedules of a stream, in the order in which they are due. It omits jobs that wait for other jobs.
 	ListSchedules(context.Context, *ListSchedulesRequest) (*ListSchedulesResponse, error)
 	// Cancels a schedule. Entries that it has appended stay in the stream.
 	CancelSchedule(context.Context, *CancelScheduleRequest) (*CancelScheduleResponse, error)

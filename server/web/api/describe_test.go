@@ -23,7 +23,6 @@ func TestDescriptionsAreNotStale(t *testing.T) {
 	apitest.Current(t, root, map[string][]byte{
 		"server/web/api/openapi.json":       openAPI(t, services, messageNamed(files, "Failure")),
 		"server/web/console/pages/api.html": page(t, services),
-		"docs/reference/api.md":             manual(t, services),
 	})
 }
 
