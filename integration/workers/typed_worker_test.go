@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 )
@@ -20,6 +21,7 @@ var typedWorkerScenarios = []scenario{
 	{name: "typed worker raises the attempts of the group", run: typedRaisedLimit, packagesOnly: true},
 	{name: "typed worker rejects another order", run: typedOtherOrder, packagesOnly: true},
 	{name: "unknown type uses no attempt", run: typedUnknownType, packagesOnly: true},
+	{name: "jobs of an unknown type do not return together", run: typedUnknownSpread, packagesOnly: true},
 	{name: "each type has its attempts", run: typedAttempts, packagesOnly: true},
 	{name: "job without an attempt left does not run", run: typedUsedUp, packagesOnly: true},
 	{name: "each type has its timeout", run: typedTimeout, packagesOnly: true},
@@ -135,6 +137,33 @@ func typedUnknownType(q *queue) {
 		q.t.Errorf("the job is %v", job)
 	}
 	q.wantLogged(id, "newer")
+}
+
+func typedUnknownSpread(q *queue) {
+	const n = 20
+	q.typed().settings.Stream += "-old" // a topic would reject explicit IDs
+	q.settings.OrderBy = "key"
+	var ids []string
+	added := time.Now().Add(-20 * time.Minute).UnixMilli() // for delays of 30 s to 5 minutes
+	for i := range n {
+		id := fmt.Sprintf("%d-%d", added, i)
+		ids = append(ids, q.do("XADD", q.settings.Stream, id, "type", "newer", "data", "1", "key", i).(string))
+	}
+	q.start()
+	var due []int64
+	for _, id := range ids {
+		q.await(func() error {
+			job, err := q.try("XQ.JOB", q.settings.Stream, q.settings.Group, id)
+			if err != nil || pairs(job)["due"] == nil {
+				return fmt.Errorf("job %s is not delayed: %v, %v", id, job, err)
+			}
+			due = append(due, pairs(job)["due"].(int64))
+			return nil
+		})
+	}
+	if spread := slices.Max(due) - slices.Min(due); spread < 60_000 {
+		q.t.Errorf("the jobs come due within %d ms, want over a minute", spread)
+	}
 }
 
 // wantLogged checks that a line of the workers' log has a job's ID and its type.

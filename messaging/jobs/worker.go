@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"time"
 
 	"github.com/millrace-io/millrace/messaging"
@@ -22,12 +23,13 @@ const (
 	defaultConcurrency = 16
 )
 
-// The range of the delay with which a job of an unknown type is returned. It grows with the job's age,
-// so that a backlog which no worker knows does not keep them busy.
-const (
-	minUnknownDelay = 2 * time.Second
-	maxUnknownDelay = 5 * time.Minute
-)
+// unknownDelay returns the delay with which a job of an unknown type is returned. It grows with the
+// job's age, so that a backlog which no worker knows does not keep them busy. It is random, because
+// jobs that come due together exceed the free slots of the right worker, and are all returned again.
+func unknownDelay(age time.Duration) time.Duration {
+	longest := max(age/4, 2*time.Second)
+	return min(longest-rand.N(longest/10*9), 5*time.Minute)
+}
 
 // Runner is a worker for the jobs of a queue. Set its fields before Run.
 //
@@ -39,9 +41,9 @@ const (
 // so count toward a rate limit.
 //
 // In a rolling deployment, a worker can receive a type that it does not know. It logs the job, and
-// returns it without using an attempt. The delay is a quarter of the job's age, from 2 s to 5
-// minutes. Meanwhile the job blocks its key, and does not absorb requests with Options.Unique. If
-// no worker will ever know the type, cancel the job.
+// returns it without using an attempt. The delay is random, up to 2 s or a quarter of the job's
+// age, and at most 5 minutes. Meanwhile the job blocks its key, and does not absorb requests with
+// Options.Unique. If no worker will ever know the type, cancel the job.
 //
 // Logger records outages, and failed attempts and dead letters with the job's ID and type.
 // messaging/README.md describes which settings of the group a worker changes.
@@ -143,8 +145,8 @@ func (hs handlers) handle(ctx context.Context, m messaging.Message) error {
 	case name == "":
 		return messaging.Permanent(errors.New("not a typed job: it needs the fields type and data"))
 	case !known:
-		delay := min(max(time.Since(m.Time)/4, minUnknownDelay), maxUnknownDelay)
-		return messaging.RetryAfter(messaging.Unavailable(fmt.Errorf("this worker has no handler for the job type %q", name)), delay)
+		unknown := messaging.Unavailable(fmt.Errorf("this worker has no handler for the job type %q", name))
+		return messaging.RetryAfter(unknown, unknownDelay(time.Since(m.Time)))
 	}
 	info := Info{ID: messaging.JobID(ctx), Type: name, Key: m.Key, Attempt: m.Attempt}
 	return h.handle(context.WithValue(marks.WithJobType(ctx, name), currentKey{}, currentJob{info, m.Headers}), m)

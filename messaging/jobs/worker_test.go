@@ -210,7 +210,9 @@ func TestUnknownTypeWaitsForItsWorker(t *testing.T) {
 	s.awaitLog(`no handler for the job type \"newer\"`)
 	s.wantResult(s.add(echo, "known"), "known")
 	stop()
-	s.await(id, messaging.JobRetrying, 2)
+	if job := must.Get(s.Job(t.Context(), id))(t); job.Attempts != 2 { // its random delay may have ended
+		t.Errorf("the returned job is %+v, want 2 attempts", job)
+	}
 	s.work(newer.Handle(echoes))
 	s.wantResult(id, "done")
 	s.await(id, messaging.JobDone, 3)

@@ -10,7 +10,8 @@ import { TYPED, Worker, type WorkerOptions } from './worker.js'
 
 const DEFAULT_CONCURRENCY = 16
 // The delay of an unknown type grows with the job's age, so that a backlog which no worker knows keeps none busy.
-const MIN_UNKNOWN_DELAY = 2000
+// It is random, because jobs that come due together exceed the free slots of the right worker, and are returned again.
+const FIRST_UNKNOWN_DELAY = 2000
 const MAX_UNKNOWN_DELAY = 300_000
 
 const SHARED_OPTIONS = ['telemetry', 'ackWait', 'history', 'rate', 'perShard', 'retention'] as const
@@ -59,7 +60,8 @@ function policyOf(job: Job, policies: Map<string, Policy>): Policy {
   }
   const policy = policies.get(type)
   if (!policy) {
-    const delay = Math.min(Math.max((Date.now() - parseInt(job.id)) / 4, MIN_UNKNOWN_DELAY), MAX_UNKNOWN_DELAY)
+    const longest = Math.max((Date.now() - parseInt(job.id)) / 4, FIRST_UNKNOWN_DELAY)
+    const delay = Math.min(longest * (1 - Math.random() * 0.9), MAX_UNKNOWN_DELAY)
     return rejecting(new UnknownType(delay, `this worker has no handler for the job type ${inspect(type, { maxStringLength: 100 })}`))
   }
   return job.attempt > policy.maxAttempts ? rejecting(new AttemptsUsedUp('the job has no attempt left'), type) : policy

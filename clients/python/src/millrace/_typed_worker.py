@@ -1,5 +1,6 @@
 """The worker of typed jobs."""
 
+import random
 import time
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -15,7 +16,8 @@ from ._typed_group import TypedGroup
 from ._worker import BaseWorker
 
 # The delay of an unknown type grows with the job's age, so that a backlog which no worker knows keeps none busy.
-MIN_UNKNOWN_DELAY = 2.0
+# It is random, because jobs that come due together exceed the free slots of the right worker, and are returned again.
+FIRST_UNKNOWN_DELAY = 2.0
 MAX_UNKNOWN_DELAY = 300.0
 
 
@@ -79,7 +81,7 @@ def _policy_of(policies: dict[str, Policy], job: Job) -> Policy:
     policy = policies.get(type)
     if policy is None:
         age = time.time() - int(job.id.partition("-")[0]) / 1000
-        delay = min(max(age / 4, MIN_UNKNOWN_DELAY), MAX_UNKNOWN_DELAY)
+        delay = min(max(age / 4, FIRST_UNKNOWN_DELAY) * random.uniform(0.1, 1), MAX_UNKNOWN_DELAY)
         return _rejecting(UnknownType(delay, f"this worker has no handler for the job type {type[:100]!r}"))
     if job.attempt > policy.max_attempts:
         return _rejecting(AttemptsUsedUp("the job has no attempt left"), type)
