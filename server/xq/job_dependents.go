@@ -11,7 +11,7 @@ import (
 // maxExamined is the number of scheduled jobs up to which Dependents examines a stream.
 const maxExamined = 10_000
 
-var errDependentsUnknown = errors.New("the stream has too many scheduled jobs, or no work queue that can list them")
+var errDependentsUnknown = errors.New("the dependent jobs cannot be listed")
 
 // Dependents returns the sorted names of the other jobs that the cancellation of some jobs would
 // cancel too. refs are as in FindJob.
@@ -90,6 +90,9 @@ func (c Client) addDependentsByID(stream string, waitingFor map[string][]waiter)
 			j, err := xqreply.JobOf(reply)
 			if err != nil {
 				return err
+			}
+			if j.ID == "" && j.State == xqreply.JobUnknown { // it has lost its entry, whose ID may still cancel its dependents
+				return errDependentsUnknown
 			}
 			for _, id := range []string{j.ID, j.RedrivenAs} {
 				if id != "" {

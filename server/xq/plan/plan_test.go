@@ -466,6 +466,12 @@ func TestCancellationNamesItsDependents(t *testing.T) {
 	if got := state("spared"); got != "scheduled" {
 		t.Errorf("a job after ALWAYS is %s, want scheduled", got)
 	}
+	n.c.Expect(t, "XQ.SCHEDULE q lost AFTER g 0 * f v\nXQ.SCHEDULE q d AFTER g 1 lost * f v")
+	lost := func() string { return must.Get(n.Client.NamedJob("q", "g", "lost"))(t).ID }
+	waittest.Until(t, "the job is added", func() bool { return lost() != "" })
+	id := lost()
+	n.must("XTRIM q MAXLEN 0")
+	n.says(n.CancelJobs("q", []string{id}), "dependent job", true)
 	n.must("ACL SETUSER default -xq.jobs")
 	n.says(n.CancelSchedule("q", "later"), "also cancels any dependent jobs", true)
 }
