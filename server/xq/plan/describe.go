@@ -196,8 +196,6 @@ func (c Planner) lastBefore(stream string, position streams.ID) (streams.ID, err
 	if len(entries) == 0 {
 		return streams.ID{}, err
 	}
-	if id, _ := redisconn.Entry(entries[0]); parseID(id).Less(last) {
-		last = parseID(id)
-	}
-	return c.limit(last), nil
+	newest, _ := redisconn.Entry(entries[0])
+	return c.limit(lower(last, parseID(newest))), nil
 }

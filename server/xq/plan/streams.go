@@ -45,11 +45,7 @@ func (c Planner) trim(s *overview.Stream, n int, by, limit string) Plan {
 	p := c.sending([]string{"XTRIM", string(s.Name), by, limit})
 	p.Entries, p.Kept = Count{N: n}, int(s.Length)-n
 	p.affect("deletes " + display.Number(int64(n)) + " of " + display.Count(int(s.Length), "entry", "entries"))
-	finished := 0
-	if by == "MINID" || s.Topic == nil { // otherwise the deleted entries are not the oldest of all
-		finished = c.countFinished(s)
-	}
-	p.warn(deletesUnfinished(s, n-finished))
+	p.warn(c.deletesUnfinished(s, n, by))
 	p.warn(blocks(s.Dependents))
 	return p
 }
@@ -84,13 +80,17 @@ func (c Planner) countFinished(s *overview.Stream) int {
 	return n
 }
 
-// deletesUnfinished returns the warning for the deletion of n entries that groups may not have finished.
-func deletesUnfinished(s *overview.Stream, n int) string {
+// deletesUnfinished returns the warning for a trim of n entries, if groups may not have finished them.
+func (c Planner) deletesUnfinished(s *overview.Stream, n int, by string) string {
 	all, hasJobs := 0, false
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		all += unfinished(g)
 		hasJobs = hasJobs || (g.IsQueue() && unfinished(g) > 0)
+	}
+	deletesOldest := by == "MINID" || s.Topic == nil // MAXLEN counts in each shard
+	if all > 0 && deletesOldest {
+		n -= c.countFinished(s)
 	}
 	switch n = min(n, all); {
 	case n <= 0:
