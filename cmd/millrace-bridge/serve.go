@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/millrace-io/millrace/internal/logging"
 	"github.com/millrace-io/millrace/messaging/bridge"
 	"github.com/millrace-io/millrace/messaging/bridge/routes"
-	"github.com/millrace-io/millrace/server/config"
 )
 
 // serve runs the routes until SIGTERM or SIGINT. A second signal terminates the process immediately.
@@ -26,7 +26,7 @@ func serve(o options, all []*routes.Route, stderr io.Writer) error {
 	defer stop()
 	context.AfterFunc(ctx, stop)
 	f, isFile := stderr.(*os.File)
-	b := &bridge.Bridge{Logger: config.Default().NewLogger(stderr, isFile && term.IsTerminal(int(f.Fd())))}
+	b := &bridge.Bridge{Logger: logging.New(stderr, slog.LevelInfo, isFile && term.IsTerminal(int(f.Fd())))}
 	if o.httpAddr != "" {
 		l, err := net.Listen("tcp", o.httpAddr)
 		if err != nil {

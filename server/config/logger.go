@@ -3,6 +3,8 @@ package config
 import (
 	"io"
 	"log/slog"
+
+	"github.com/millrace-io/millrace/internal/logging"
 )
 
 // LogLevel is the minimum level that is logged.
@@ -42,18 +44,5 @@ const (
 // level follows log-level, including changes by CONFIG SET in a Live created from c or a copy of c.
 func (c *Config) NewLogger(w io.Writer, terminal bool) *slog.Logger {
 	c.level.Set(c.LogLevel.slog())
-	options := &slog.HandlerOptions{Level: c.level}
-	if c.LogFormat == FormatText || c.LogFormat == FormatAuto && terminal {
-		return slog.New(slog.NewTextHandler(w, options))
-	}
-	options.ReplaceAttr = withUnit
-	return slog.New(slog.NewJSONHandler(w, options))
-}
-
-// withUnit formats durations in JSON as in text, such as "7.4s". By default slog writes nanoseconds.
-func withUnit(_ []string, a slog.Attr) slog.Attr {
-	if a.Value.Kind() == slog.KindDuration {
-		a.Value = slog.StringValue(a.Value.Duration().String())
-	}
-	return a
+	return logging.New(w, c.level, c.LogFormat == FormatText || c.LogFormat == FormatAuto && terminal)
 }
