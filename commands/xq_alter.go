@@ -114,16 +114,40 @@ func runXQAlter(c *Call, a alteration) error {
 }
 
 func (a *alteration) alterRetention(c *Call, s *keyspace.StreamValue) error {
-	options := a.applyTo(RetentionArgs(s.Retention()))
-	if err := checkZeroLimits(s.Retention(), options); err != nil && c.Level >= feature.ZeroLimits {
-		return err
+	r, err := a.retentionAfter(s.Retention(), c.Level >= feature.ZeroLimits)
+	if err == nil {
+		storeRetention(c, s, r)
+	}
+	return err
+}
+
+func (a *alteration) retentionAfter(old *keyspace.Retention, rejectsZero bool) (*keyspace.Retention, error) {
+	options := a.applyTo(RetentionArgs(old))
+	if err := checkZeroLimits(old, options); err != nil && rejectsZero {
+		return nil, err
 	}
 	r, err := parseCompleteRetention(options)
-	if err != nil {
-		return a.blameKept(err, s.Retention())
+	return r, a.blameKept(err, old)
+}
+
+// CheckAlteration returns the error of an XQ.ALTER that is invalid for the current settings of its
+// target. Tools call it before they ask for confirmation. The node may still reject the command, and
+// it alone decides on options that this version does not know.
+func CheckAlteration(current []string, args [][]byte) error {
+	a, err := parseAlter(args)
+	if _, unknown := splitOptions(ArgsOf(current), a.known); err != nil || len(unknown) > 0 {
+		return nil
 	}
-	storeRetention(c, s, r)
-	return nil
+	if !setsGroup(args) {
+		old, _ := parseRetention(ArgsOf(current)) // a node has formatted them
+		_, err = a.retentionAfter(old, true)
+		return err
+	}
+	if a.unsets("ACKWAIT") { // an order that COMPACTBY has set ends with it
+		a.named = append(a.named, queueopts.Group.Find("ORDERBY"))
+	}
+	_, err = parsePolicy(a.applyTo(current))
+	return err
 }
 
 // checkWithoutTarget validates the settings for a missing stream or group, so that a client can check

@@ -205,6 +205,15 @@ func TestEntryThatAPlainGroupHasReceivedIsNoJob(t *testing.T) {
 	})
 }
 
+func TestInvalidSettingsFailBeforeTheConfirmation(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XADD p 1-1 k a", 1, "stream set p --max-len 0", "--max-len 0 needs --acked"},
+		{"", 0, "stream set q --max-len 4 --yes", "Changed"},
+		{"", 1, "group set q g --unset ack-wait", "need --ack-wait"},
+		{"", 1, "group set q g --expire 1s --group-idle 1m", "--group-idle must be greater than --ack-wait"},
+	})
+}
+
 func TestKeyedStreams(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"", 1, "stream get q a", "is not compacted"},

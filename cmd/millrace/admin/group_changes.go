@@ -166,7 +166,7 @@ func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Set
 	if err != nil {
 		return Done{}, err
 	}
-	if err := a.checkDeadLetterKey(ctx, settings); err != nil {
+	if err := cmp.Or(settings.checkChange(g.Settings, stream, "GROUP", group), a.checkDeadLetterKey(ctx, settings)); err != nil {
 		return Done{}, err
 	}
 	_, err = a.apply(a.planner(ctx).Settings(settings.command(stream, "GROUP", group)))

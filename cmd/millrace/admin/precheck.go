@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/display"
@@ -20,7 +19,7 @@ const missingGroup = "millrace-settings-check"
 // checkNewStream rejects settings before their stream is created. Deleting it afterwards could
 // delete entries that producers have added meanwhile.
 func (a *Admin) checkNewStream(ctx context.Context, name string, isTopic bool, keyField string, settings Settings) error {
-	if err := cmp.Or(checkZeroLimits(nil, settings.Set), settings.check(isTopic, name), settings.checkKeyField(isTopic, keyField)); err != nil {
+	if err := cmp.Or(asReply(commands.CheckZeroLimits(nil, settings.Set)), settings.check(isTopic, name), settings.checkKeyField(isTopic, keyField)); err != nil {
 		return err
 	}
 	return unlessMissing(a.sendChange(ctx, settings, name))
@@ -58,27 +57,22 @@ func (a *Admin) checkDeadLetterKey(ctx context.Context, settings Settings) error
 	return fmt.Errorf("dead-letter key %q is a %s, not a stream: name another with --dead-letter", key, kind)
 }
 
-// checkZeroLimits rejects a change that would make a stream delete every entry.
-func checkZeroLimits(old, next []display.Text) error {
-	if err := commands.CheckZeroLimits(old, next); err != nil {
-		return withFlagNames(redisconn.Error(err.Error()))
+// checkChange rejects a change that is invalid for the current settings of its target, which is as
+// in alter, before the user is asked to confirm it.
+func (s *Settings) checkChange(current []display.Text, target ...string) error {
+	words := make([]string, len(current))
+	for i, word := range current {
+		words[i] = string(word)
 	}
-	return nil
+	return asReply(commands.CheckAlteration(words, commands.ArgsOf(s.command(target...))))
 }
 
-// checkNeeds rejects an option of a stream that lacks another one in next, before the user is
-// asked to confirm the change.
-func (s *Settings) checkNeeds(next []display.Text) error {
-	has := func(token string) bool {
-		_, ok := queueopts.Get(next, display.Text(token))
-		return ok
+// asReply returns an error of the commands' own checks as if a node had replied with it.
+func asReply(err error) error {
+	if err == nil {
+		return nil
 	}
-	for _, option := range queueopts.Split(s.Set) {
-		if o := queueopts.Stream.Find(string(option[0])); o != nil && len(o.Needs) > 0 && !slices.ContainsFunc(o.Needs, has) {
-			return withFlagNames(redisconn.Error("ERR " + o.Token + " needs " + strings.Join(o.Needs, " or ")))
-		}
-	}
-	return nil
+	return withFlagNames(redisconn.Error(err.Error()))
 }
 
 func unlessMissing(err error) error {
@@ -105,8 +99,5 @@ func (s *Settings) check(isTopic bool, target ...string) error {
 		return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))
 	}
 	args := slices.Concat([][]byte{[]byte("XQ.SET")}, commands.ArgsOf(target), commands.ArgsOf(s.Set))
-	if err := commands.CheckNewSettings(args); err != nil {
-		return withFlagNames(redisconn.Error(err.Error()))
-	}
-	return nil
+	return asReply(commands.CheckNewSettings(args))
 }

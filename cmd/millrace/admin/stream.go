@@ -173,8 +173,7 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 	if err != nil {
 		return Done{}, err
 	}
-	next, err := settings.applyTo(name, s.Settings)
-	if err := cmp.Or(err, checkZeroLimits(s.Settings, next), settings.checkNeeds(next)); err != nil {
+	if err := settings.checkChange(s.Settings, name); err != nil {
 		return Done{}, err
 	}
 	if !settings.IsEmpty() {
