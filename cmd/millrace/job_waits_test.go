@@ -46,6 +46,15 @@ func TestJobCancelIncludesDependents(t *testing.T) {
 	})
 }
 
+func TestCancelOfADeadJobMentionsItsDeadLetter(t *testing.T) {
+	playJobRows(t, []jobRow{
+		{"XREADGROUP GROUP g c STREAMS q >; XADD q 99999999999999-0 k a; XREADGROUP GROUP g c STREAMS q >", 0, "job list q", "running 5"},
+		{"XQ.SCHEDULE q pay AFTER g 0 * type pay; XQ.SCHEDULE q ship AFTER g 1 pay * type ship", 0, "job list q", "scheduled"},
+		{"XREADGROUP GROUP g c BLOCK 60000 STREAMS q >; XQ.NACK q g c FAIL IDS 1 99999999999999-1", 3, "job wait q ship --timeout 1m", "which is dead"},
+		{"", 0, "job cancel q pay", "(ship). A redrive can still run the dead letter of pay."},
+	})
+}
+
 func TestJobShowLimitsTheDependencies(t *testing.T) {
 	var add, names strings.Builder
 	for i := range 25 {

@@ -220,7 +220,7 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (D
 	case len(others) > 0:
 		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
 	}
-	return done(r.Entries, "Canceled %s.%s", count, dependentsNote(p)), nil
+	return done(r.Entries, "Canceled %s.%s%s", count, dependentsNote(p), a.deadNote(ctx, p, stream, refs)), nil
 }
 
 // CancelMatches cancels the unfinished jobs that pass a filter now, after a confirmation.

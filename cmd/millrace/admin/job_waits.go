@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -19,6 +20,29 @@ func dependentsNote(cancellation plan.Plan) string {
 		return ""
 	}
 	return " This " + cancellation.Warnings[0] + "."
+}
+
+// deadNote returns a sentence about the dead ones among some canceled jobs, with a leading space, or "".
+// Such a job counts as canceled only if it has dependents.
+func (a *Admin) deadNote(ctx context.Context, cancellation plan.Plan, stream string, refs []string) string {
+	if len(cancellation.Warnings) == 0 {
+		return ""
+	}
+	info, _ := a.XQ(ctx).Info(stream) // the cancellation has succeeded, also if the user may not look
+	var dead []string
+	for _, ref := range slices.Compact(slices.Sorted(slices.Values(refs))) {
+		isDead := func(g xqreply.Group) bool {
+			j, err := a.XQ(ctx).FindJob(stream, g.Name, ref)
+			return err == nil && j.State == xqreply.JobDead
+		}
+		if slices.ContainsFunc(info.Groups, isDead) {
+			dead = append(dead, display.Text(ref).Short())
+		}
+	}
+	if dead == nil {
+		return ""
+	}
+	return " A redrive can still run the dead letter of " + display.And(dead) + "."
 }
 
 // Waits is what a scheduled job waits for.
