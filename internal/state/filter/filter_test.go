@@ -25,6 +25,14 @@ func TestInvalidFilters(t *testing.T) {
 	}
 }
 
+func TestStarInWord(t *testing.T) {
+	for pattern, want := range map[string]bool{"a*": true, "a.*b": true, `\\*`: true, "*": false, "a.*.>": false, `a\*`: false} {
+		if got := (filter.Term{Pattern: pattern}).HasStarInWord(); got != want {
+			t.Errorf("%s: got %v", pattern, got)
+		}
+	}
+}
+
 // expressions translates the words of the generated patterns.
 var expressions = map[string]string{"a": "a", "ab": "ab", "": "", "*": `[^.]*`, `\*`: `\*`, "a*": `a\*`, `\>`: ">", ">": ".*"}
 

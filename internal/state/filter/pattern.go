@@ -3,6 +3,8 @@ package filter
 import (
 	"bytes"
 	"errors"
+	"slices"
+	"strings"
 )
 
 // pattern is a sequence of literals, which include their dots. One arbitrary word lies between two literals.
@@ -37,6 +39,12 @@ func parsePattern(text string) (p pattern, err error) {
 	}
 	p.literals = append(p.literals, string(literal))
 	return p, nil
+}
+
+// HasStarInWord reports whether the pattern has an unescaped * that is no whole word, as in a glob.
+func (t Term) HasStarInWord() bool {
+	p, _ := parsePattern(strings.NewReplacer(`\\`, "x", `\*`, "x").Replace(t.Pattern))
+	return slices.ContainsFunc(p.literals, func(literal string) bool { return strings.Contains(literal, "*") })
 }
 
 func (p *pattern) matches(value []byte) bool {

@@ -410,6 +410,7 @@ func TestSettingsWarnOfLaterLosses(t *testing.T) {
 	for _, row := range []struct{ before, command, effect, warning string }{
 		{"XQ.SET q MAXLEN 0 ACKED", "XQ.ALTER q GROUP g FILTER type mial", "lets retention delete them unprocessed", ""},
 		{"PING", "XQ.ALTER q GROUP g FILTER type mial", "", "skips all later entries that do not match the filter type=mial"},
+		{"PING", "XQ.ALTER q GROUP g FILTER type mail*", "", "type=mail* (a * inside a word is no wildcard"},
 		{"XQ.SET q GROUP g FILTER a 1 FILTER b 2", "XQ.ALTER q GROUP g FILTER a 1 FILTER b 3", "", "a=1 b=3"},
 		{"XQ.SET q GROUP g FILTER a 1 FILTER b 2", "XQ.SET q GROUP g FILTER b 2 FILTER a 1", "", ""},
 		{queue, "XQ.ALTER q GROUP g EXPIRE 5000", "", "dead-letters later jobs"},

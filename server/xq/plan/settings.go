@@ -222,7 +222,11 @@ func describeFilter(settings []display.Text) string {
 	for _, term := range termsOf(settings) {
 		terms = append(terms, display.Text(term.Field).Short()+"="+display.Text(term.Pattern).Short())
 	}
-	return "the filter " + strings.Join(terms, " ")
+	text := "the filter " + strings.Join(terms, " ")
+	if slices.ContainsFunc(termsOf(settings), filter.Term.HasStarInWord) {
+		text += " (a * inside a word is no wildcard: it matches only a *)"
+	}
+	return text
 }
 
 const deletesHistory = "deletes the states and results of all finished jobs"
