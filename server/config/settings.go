@@ -48,14 +48,14 @@ var settings = []Setting{
 		Name: "replicas", Type: Enum, Default: "auto", Group: GroupCluster, Scope: Cluster, Change: Runtime,
 		Values: []string{"auto", "3", "5", "all"},
 		Effect: "Replication factor: nodes per [partition](../run/partitions.md). `auto`: 3, but `all` in a cluster " +
-			"created before 0.3.0 or from existing data. The default single partition is always on every node.",
+			"created from existing data, or by [an early release](../run/upgrade.md#manual-upgrade-steps). The default single partition is always on every node.",
 		field: func(c *Config) any { return &c.Replicas },
 	},
 	{
 		Name: "max-voters", Type: Enum, Default: "auto", Group: GroupCluster, Scope: Cluster, Change: Runtime,
 		Values: []string{"auto", "5", "all"},
 		Effect: "Number of [voters](../run/partitions.md#voters-and-learners) for partition 0 and the cluster's metadata. `auto`: 5, but `all` with " +
-			"`replicas all`, and in a cluster created before 0.4.0 or from existing data.",
+			"`replicas all`, and in a cluster created from existing data, or by [an early release](../run/upgrade.md#manual-upgrade-steps).",
 		field: func(c *Config) any { return &c.MaxVoters },
 	},
 	{

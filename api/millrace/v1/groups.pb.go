@@ -1299,7 +1299,7 @@ type GroupInfo struct {
 	// Absent if the user may not run XQ.INFO.
 	Backlog *int64 `protobuf:"varint,7,opt,name=backlog,proto3,oneof" json:"backlog,omitempty"`
 	// The part of the backlog that has a consumer, or would get one if there were enough; at least 1 while entries wait only for a rate.
-	// Use it for autoscaling. Absent if the user may not run XQ.INFO, and below feature level 9.
+	// Use it for autoscaling. Absent if the user may not run XQ.INFO.
 	Runnable      *int64 `protobuf:"varint,8,opt,name=runnable,proto3,oneof" json:"runnable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

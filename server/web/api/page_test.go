@@ -3,6 +3,7 @@ package api_test
 import (
 	"bytes"
 	"html/template"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -13,8 +14,9 @@ func page(t *testing.T, services []service) []byte {
 	t.Helper()
 	p := template.Must(template.New("page.html").Funcs(template.FuncMap{
 		"comment": commentOf, "fields": fieldsOf, "type": typeOf,
-		"first": func(comment string) string { first, _ := summary(comment); return first },
-		"rest":  func(comment string) string { _, rest := summary(comment); return rest },
+		"paragraphs": func(text string) []string { return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' }) },
+		"first":      func(comment string) string { first, _ := summary(comment); return first },
+		"rest":       func(comment string) string { _, rest := summary(comment); return rest },
 	}).ParseFiles("testdata/page.html"))
 	out := bytes.NewBufferString(`{{define "main"}}`)
 	if err := p.Execute(out, map[string]any{"Services": services, "Shared": shared(services)}); err != nil {
