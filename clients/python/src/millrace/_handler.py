@@ -7,6 +7,7 @@ import inspect
 import logging
 import queue
 import threading
+from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -57,6 +58,8 @@ class Runner:
         self.policy_of = policy_of
         self._telemetry = telemetry
         self._queue: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
+        self._returned: deque[_Call] = deque()  # the calls that have left their threads
+        self._will_collect = False
         self._threads = 0
         self._busy_threads = 0
         self._calls: dict[Job, _Call] = {}
@@ -125,8 +128,11 @@ class Runner:
     def _serve(self) -> None:
         while call := self._queue.get():
             contextvars.Context().run(self._run_plain, call)
-            with contextlib.suppress(RuntimeError):  # the loop has been closed
-                call.outcome.get_loop().call_soon_threadsafe(self._leave_thread, call, context=call.context)
+            self._returned.append(call)
+            if not self._will_collect:  # waking the loop costs a system call, so calls share it
+                self._will_collect = True
+                with contextlib.suppress(RuntimeError):  # the loop has been closed
+                    call.outcome.get_loop().call_soon_threadsafe(self._collect)
             del call  # an idle thread must not keep its last job
 
     def _run_plain(self, call: _Call) -> None:
@@ -139,6 +145,13 @@ class Runner:
                 raise TypeError("the handler is a generator, so its body has not run")
         except BaseException as error:
             call.error = error
+
+    def _collect(self) -> None:
+        self._will_collect = False  # first, so that a call that the loop below misses wakes it again
+        loop = asyncio.get_running_loop()
+        while self._returned:
+            call = self._returned.popleft()
+            loop.call_soon(self._leave_thread, call, context=call.context)
 
     def _leave_thread(self, call: _Call) -> None:
         self._busy_threads -= 1
