@@ -206,6 +206,28 @@ func TestStandaloneNodeRaisesItsLevelAfterAnHour(t *testing.T) {
 	})
 }
 
+// A standby is upgraded before its primary, and must be able to roll back for as long as that.
+func TestStandbyClusterKeepsItsLevelUntilAnHourAfterItsPromotion(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		s := newSite(t)
+		s.table = commandstest.TableAt(feature.Newest - 1)
+		primary, _ := s.start("n0", archiving)
+		must.OK(t, primary.stop(t))
+		old, _ := s.start("standby", following, servertest.Clustered)
+		must.OK(t, old.stop(t))
+		s.table = nil
+		p, c := s.start("standby", following, servertest.Clustered)
+		hasLevel := func(level uint32) { c.Expect(t, fmt.Sprintf("MILLRACE LEVEL => level %d known", level)) }
+		time.Sleep(61 * time.Minute)
+		hasLevel(feature.Newest - 1)
+		must.Get(node{p.Node}.Promote(commands.Promotion{Force: true}))(t)
+		time.Sleep(59 * time.Minute)
+		hasLevel(feature.Newest - 1)
+		time.Sleep(2 * time.Minute)
+		hasLevel(feature.Newest)
+	})
+}
+
 func TestStandbyKeepsItsLevelUntilAnHourAfterItsPromotion(t *testing.T) {
 	servertest.InVirtualTime(t, func(t *testing.T) {
 		s := newSite(t)

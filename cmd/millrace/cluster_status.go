@@ -207,7 +207,7 @@ func (s *clusterStatus) String() string {
 		}
 		b.WriteString("\n")
 	}
-	if s.Known <= s.Level {
+	if s.Known <= s.Level || s.Archive.Follows() { // a standby follows the level of its primary
 		return b.String()
 	}
 	when := "within an hour"

@@ -15,7 +15,7 @@ import (
 
 // A level is a version of the log format. All logs of a cluster have one level, which every member supports. The leader of the meta
 // group raises the level once all members, including those that are down, have supported a higher one for an hour. Until then each
-// member can be rolled back to its previous release.
+// member can be rolled back to its previous release. A standby follows its primary's level, and its hour begins at its promotion.
 
 // DefaultRaiseAfter is that hour. It also applies to a standalone node.
 const DefaultRaiseAfter = time.Hour
@@ -102,7 +102,7 @@ func (r *rise) advance(ctx context.Context, c *Cluster, ledSince time.Time) time
 		c.Meta.tryRaise(ctx, used)
 		return 0
 	}
-	if l.Known <= l.Now {
+	if l.Known <= l.Now || !c.Meta.State().IsPrimary() {
 		*r = rise{}
 		return 0
 	}

@@ -98,9 +98,15 @@ func (l *layout) replaceFrom(text string) error {
 	return l.check()
 }
 
+// IsPrimary reports whether the cluster has the role of a primary.
+func (s *State) IsPrimary() bool {
+	_, role, _ := s.Role()
+	return role == "" || role == Leads
+}
+
 // checkPrimary returns an error unless the cluster is the primary. Any other cluster does not control its own partitions.
 func (s *State) checkPrimary() error {
-	if _, role, _ := s.Role(); role != "" && role != Leads {
+	if !s.IsPrimary() {
 		return errors.New("partitions can be changed only in a primary cluster")
 	}
 	return nil
