@@ -432,6 +432,17 @@ func TestSettingsWarnOfLaterLosses(t *testing.T) {
 	}
 }
 
+func TestLooserRetentionDeletesNothing(t *testing.T) {
+	n := start(t)
+	n.add(3)
+	n.must("XGROUP CREATE q g 0")
+	n.read(3)
+	n.must("XQ.SET q MAXLEN 0 ACKED")
+	for change, deletes := range map[string]bool{"MAXLEN 1": false, "MAXAGE 86400000": false, "MAXLEN 1 UNSET ACKED": true} {
+		n.says(n.planned(n.Settings(strings.Fields("XQ.ALTER q "+change))), "deletes", deletes)
+	}
+}
+
 func TestFirstGroupCanReleaseEntriesToRetention(t *testing.T) {
 	n := start(t)
 	n.add(3)

@@ -21,7 +21,7 @@ func isLimited(settings []display.Text) bool {
 // changeRetention describes what a stream loses with the settings next. The effect stays empty only
 // if they certainly delete nothing now.
 func (c Planner) changeRetention(p *Plan, s *overview.Stream, next []display.Text) {
-	excess, compacted := c.beyondLimits(p, s, next), c.compacted(s, next)
+	excess, compacted := c.beyondLimits(p, s, withoutLooseLimits(s.Settings, next)), c.compacted(s, next)
 	if lost := joinPhrases(excess, compacted); lost != "" {
 		p.affect("deletes " + lost)
 	}
@@ -35,6 +35,19 @@ func (c Planner) changeRetention(p *Plan, s *overview.Stream, next []display.Tex
 	if p.Effect != "" {
 		p.warn(blocks(exposed))
 	}
+}
+
+// withoutLooseLimits omits the limits that a change from the settings old to next keeps or raises:
+// they delete nothing new, unless the change also releases entries that groups have held.
+func withoutLooseLimits(old, next []display.Text) []display.Text {
+	for _, token := range []display.Text{"ACKED", "UNIQUEBY"} {
+		if has(old, token) && !has(next, token) {
+			return next
+		}
+	}
+	return merged(next, nil, func(token display.Text) bool {
+		return !slices.Contains(limitTokens, token) || tightens(old, next, token)
+	})
 }
 
 // compacted describes the entries that a new COMPACTBY or TOMBSTONE, or a shorter COMPACTAFTER, deletes, or returns "".
