@@ -132,11 +132,11 @@ func (a *alteration) retentionAfter(old *keyspace.Retention, rejectsZero bool) (
 
 // CheckAlteration returns the error of an XQ.ALTER that is invalid for the current settings of its
 // target. Tools call it before they ask for confirmation. The node may still reject the command, and
-// it alone decides on options that this version does not know.
+// it alone decides if a current setting is unknown to this version.
 func CheckAlteration(current []string, args [][]byte) error {
 	a, err := parseAlter(args)
 	if _, unknown := splitOptions(ArgsOf(current), a.known); err != nil || len(unknown) > 0 {
-		return nil
+		return err
 	}
 	if !setsGroup(args) {
 		old, _ := parseRetention(ArgsOf(current)) // a node has formatted them
