@@ -26,7 +26,7 @@ func newDLQList() *cobra.Command {
 	filters := c.own.Flags.StringArray("filter", nil, deadLetterFilterUsage)
 	limit := c.addLimit()
 	return c.prints(admin.DeadLetters{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		only, err := parseFilter(*filters)
+		only, err := c.parseFilter(*filters)
 		if err != nil {
 			return nil, err
 		}
@@ -40,7 +40,7 @@ func newDLQRedrive() *cobra.Command {
 	group := c.own.Flags.StringP("group", "g", "", "`name` of the group (required)")
 	filters := c.own.Flags.StringArray("filter", nil, deadLetterFilterUsage)
 	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		only, err := parseFilter(*filters)
+		only, err := c.parseFilter(*filters)
 		if err := cmp.Or(c.require("group"), err); err != nil {
 			return nil, err
 		}

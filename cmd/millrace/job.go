@@ -64,7 +64,7 @@ func newJobList() *cobra.Command {
 		if len(args) > 1 && !slices.Contains(xqreply.ListedStates(), state) {
 			return nil, usageError{fmt.Errorf("%q is not a state: use one of %s", args[1], strings.Join(xqreply.ListedStates(), ", "))}
 		}
-		only, err := parseFilter(*filters)
+		only, err := c.parseFilter(*filters)
 		if err != nil {
 			return nil, err
 		}
@@ -172,7 +172,7 @@ func newJobRetry() *cobra.Command {
 		if len(args) > 1 {
 			return a.RetryJobs(ctx, args[0], *group, args[1:])
 		}
-		only, err := parseFilter(*filters)
+		only, err := c.parseFilter(*filters)
 		if err != nil {
 			return nil, err
 		}
@@ -206,7 +206,7 @@ func newJobCancel() *cobra.Command {
 		if len(args) > 1 {
 			return a.CancelJobs(ctx, args[0], args[1:])
 		}
-		only, err := parseFilter(*filters)
+		only, err := c.parseFilter(*filters)
 		if err != nil {
 			return nil, err
 		}
@@ -223,7 +223,7 @@ func newJobFind() *cobra.Command {
 	c.own.Flags.Var(positionFlag(&within.To, math.MaxUint64), "until", "only jobs that were added or due up to this time")
 	limit := c.addLimit()
 	return c.prints(admin.FoundJobs{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		f, err := parseFilter(args[1:])
+		f, err := c.parseFilter(args[1:])
 		if err != nil {
 			return nil, err
 		}

@@ -40,6 +40,7 @@ func TestJobList(t *testing.T) {
 		{"", 0, "job list q running --limit 2 --json", `"truncated": true`},
 		{"", 0, "job list q running --limit 3 --json", `"truncated": false`},
 		{"XQ.SCHEDULE q report IN 3600000 * k a", 0, "job list q scheduled", "report"},
+		{"", 0, "job list q --filter k=a*", `in "a*", a * inside a word is no wildcard`},
 		{"", 0, "job list q dead", "No jobs are dead."},
 		{"", 64, "job list q pending", "is not a state"},
 		{"", 1, "job list q -g plain", "not a work queue"},
@@ -208,6 +209,7 @@ func TestEntryThatAPlainGroupHasReceivedIsNoJob(t *testing.T) {
 func TestInvalidSettingsFailBeforeTheConfirmation(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"XADD p 1-1 k a", 1, "stream set p --max-len 0", "--max-len 0 needs --acked"},
+		{"", 1, "stream set p --max-age 1ms --unset max-age", "--max-age is named twice"},
 		{"", 0, "stream set q --max-len 4 --yes", "Changed"},
 		{"", 1, "group set q g --unset ack-wait", "need --ack-wait"},
 		{"", 1, "group set q g --expire 1s --group-idle 1m", "--group-idle must be greater than --ack-wait"},

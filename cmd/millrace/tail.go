@@ -33,7 +33,7 @@ func newTail() *cobra.Command {
 	flags.BoolVarP(&o.Follow, "follow", "f", false, "wait for new entries, through any outage")
 	format := c.addEntryFormat()
 	return c.runs(func(args []string) (err error) {
-		o.Filter, err = parseFilter(*filters)
+		o.Filter, err = c.parseFilter(*filters)
 		if err := cmp.Or(err, c.exclude("follow", "until"), c.exclude("all", "last")); err != nil {
 			return err
 		}
@@ -61,14 +61,18 @@ func newTail() *cobra.Command {
 	})
 }
 
-func parseFilter(words []string) (*filter.Filter, error) {
+func (c *clientCommand) parseFilter(words []string) (*filter.Filter, error) {
 	pairs, err := splitPairs(words)
 	if len(pairs) == 0 {
 		return nil, err
 	}
 	var terms []filter.Term
 	for pair := range slices.Chunk(pairs, 2) {
-		terms = append(terms, filter.Term{Field: pair[0], Pattern: pair[1]})
+		term := filter.Term{Field: pair[0], Pattern: pair[1]}
+		if term.HasStarInWord() {
+			c.notify(fmt.Sprintf("Note: in %q, %s.", term.Pattern, filter.StarAdvice))
+		}
+		terms = append(terms, term)
 	}
 	f, err := filter.New(terms)
 	if err != nil {

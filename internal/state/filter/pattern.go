@@ -41,6 +41,9 @@ func parsePattern(text string) (p pattern, err error) {
 	return p, nil
 }
 
+// StarAdvice explains a pattern for which HasStarInWord holds.
+const StarAdvice = "a * inside a word is no wildcard: it matches only a *"
+
 // HasStarInWord reports whether the pattern has an unescaped * that is no whole word, as in a glob.
 func (t Term) HasStarInWord() bool {
 	p, _ := parsePattern(strings.NewReplacer(`\\`, "x", `\*`, "x").Replace(t.Pattern))

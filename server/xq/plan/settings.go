@@ -224,7 +224,7 @@ func describeFilter(settings []display.Text) string {
 	}
 	text := "the filter " + strings.Join(terms, " ")
 	if slices.ContainsFunc(termsOf(settings), filter.Term.HasStarInWord) {
-		text += " (a * inside a word is no wildcard: it matches only a *)"
+		text += " (" + filter.StarAdvice + ")"
 	}
 	return text
 }
