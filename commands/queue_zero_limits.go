@@ -36,12 +36,9 @@ func checkZeroLimits(old *keyspace.Retention, options [][]byte) error {
 	return nil
 }
 
-// CheckZeroLimits returns the error that a node would return for a change of a stream's settings
-// that adds a zero limit. Tools call it before they ask for confirmation.
-func CheckZeroLimits[T ~string](old, next []T) error {
-	stored, _ := parseRetention(ArgsOf(old)) // a node has formatted them
-	return checkZeroLimits(stored, ArgsOf(next))
-}
+// CheckZeroLimits returns the error that a node would return for new settings of a stream
+// with a zero limit. Tools call it before they ask for confirmation.
+func CheckZeroLimits[T ~string](settings []T) error { return checkZeroLimits(nil, ArgsOf(settings)) }
 
 // cutForce removes FORCE from the end of an XQ.SET for a stream, if the rest is valid. The word is never logged.
 func cutForce(args [][]byte) (rest [][]byte, forced bool) {

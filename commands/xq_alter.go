@@ -114,14 +114,14 @@ func runXQAlter(c *Call, a alteration) error {
 }
 
 func (a *alteration) alterRetention(c *Call, s *keyspace.StreamValue) error {
-	r, err := a.retentionAfter(s.Retention(), c.Level >= feature.ZeroLimits)
+	r, err := a.applyToRetention(s.Retention(), c.Level >= feature.ZeroLimits)
 	if err == nil {
 		storeRetention(c, s, r)
 	}
 	return err
 }
 
-func (a *alteration) retentionAfter(old *keyspace.Retention, rejectsZero bool) (*keyspace.Retention, error) {
+func (a *alteration) applyToRetention(old *keyspace.Retention, rejectsZero bool) (*keyspace.Retention, error) {
 	options := a.applyTo(RetentionArgs(old))
 	if err := checkZeroLimits(old, options); err != nil && rejectsZero {
 		return nil, err
@@ -140,7 +140,7 @@ func CheckAlteration(current []string, args [][]byte) error {
 	}
 	if !setsGroup(args) {
 		old, _ := parseRetention(ArgsOf(current)) // a node has formatted them
-		_, err = a.retentionAfter(old, true)
+		_, err = a.applyToRetention(old, true)
 		return err
 	}
 	if a.unsets("ACKWAIT") { // an order that COMPACTBY has set ends with it

@@ -19,7 +19,7 @@ const missingGroup = "millrace-settings-check"
 // checkNewStream rejects settings before their stream is created. Deleting it afterwards could
 // delete entries that producers have added meanwhile.
 func (a *Admin) checkNewStream(ctx context.Context, name string, isTopic bool, keyField string, settings Settings) error {
-	if err := cmp.Or(asReply(commands.CheckZeroLimits(nil, settings.Set)), settings.check(isTopic, name), settings.checkKeyField(isTopic, keyField)); err != nil {
+	if err := cmp.Or(asReply(commands.CheckZeroLimits(settings.Set)), settings.check(isTopic, name), settings.checkKeyField(isTopic, keyField)); err != nil {
 		return err
 	}
 	return unlessMissing(a.sendChange(ctx, settings, name))

@@ -173,10 +173,10 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 	if err != nil {
 		return Done{}, err
 	}
-	if err := settings.checkChange(s.Settings, name); err != nil {
-		return Done{}, err
-	}
 	if !settings.IsEmpty() {
+		if err := settings.checkChange(s.Settings, name); err != nil {
+			return Done{}, err
+		}
 		_, err = a.apply(a.planner(ctx).Settings(settings.command(name)))
 	}
 	return done(0, "Changed stream %q.", name), withFlagNames(err)

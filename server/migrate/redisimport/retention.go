@@ -172,7 +172,7 @@ func (l *Loader) retention(name string, options []string, extents ...extent) cal
 	options, notice := fitOptions(name, options, extents...)
 	l.notify(notice)
 	set := append(call{"XQ.SET", name}, toAny(options)...)
-	if commands.CheckZeroLimits(nil, options) == nil {
+	if commands.CheckZeroLimits(options) == nil {
 		return set
 	}
 	l.notify(fmt.Sprintf("Warning: %.200q deletes every entry, because it has a limit of 0 without ACKED; see XQ.ALTER.", name))
@@ -204,7 +204,7 @@ func sizeLimitsIn(c command) (options []string) {
 	for _, arg := range c.args[2:] {
 		options = append(options, string(arg))
 	}
-	if !trimsBySize(retentionIn(options)) && commands.CheckZeroLimits(nil, options) == nil {
+	if !trimsBySize(retentionIn(options)) && commands.CheckZeroLimits(options) == nil {
 		return nil
 	}
 	return options

@@ -31,7 +31,7 @@ func (r *request) retentionForm(p subject, s *overview.Stream, form url.Values) 
 	}
 	f := &retentionForm{edits: editsOf(current, form), subject: p, OnTopic: s.Topic != nil, Asked: asked}
 	words, err := settingsIn(queueopts.Stream, f.Values)
-	if err := cmp.Or(err, commands.CheckZeroLimits(nil, words), checkKeySettings(words)); err != nil {
+	if err := cmp.Or(err, commands.CheckZeroLimits(words), checkKeySettings(words)); err != nil {
 		f.Wrong = "Invalid settings: " + strings.TrimPrefix(err.Error(), "ERR ")
 		return f
 	}
