@@ -16,6 +16,7 @@ import (
 // once when the link to a node is lost, and once when it is restored.
 var chatter = []string{
 	"heartbeat timeout reached",        // at every start
+	"skipping application of old log",  // after a restart, if the snapshot already has the committed entries
 	"not part of stable configuration", // on a learner, at every election
 	"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries", "failed to start pipeline replication to",
 	"failed to contact", "failed to make requestVote RPC", "rejecting pre-vote request", "rejecting vote request", "duplicate requestVote",

@@ -24,6 +24,7 @@ func TestRaftsLinesForOperators(t *testing.T) {
 		{hclog.Warn, "failed to contact", ""},
 		{hclog.Warn, "failed to contact quorum of nodes, stepping down", "WARN"},
 		{hclog.Warn, "rejecting pre-vote request since we have a leader", ""},
+		{hclog.Warn, "skipping application of old log", ""},
 		{hclog.Error, "failed to append to logs", "ERROR"},
 		{hclog.Info, "entering leader state", ""},
 	} {
