@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,12 +35,12 @@ func newDLQList() *cobra.Command {
 
 func newDLQRedrive() *cobra.Command {
 	c := newClientCommand("redrive stream [id ...]", "Return all or some dead letters to their group",
-		"  millrace dlq redrive jobs --group crew")
-	group := c.own.Flags.StringP("group", "g", "", "`name` of the group (required)")
+		"  millrace dlq redrive jobs\n  millrace dlq redrive jobs --group crew --filter dead-reason=fatal")
+	group := c.addQueue()
 	filters := c.own.Flags.StringArray("filter", nil, deadLetterFilterUsage)
 	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		only, err := c.parseFilter(*filters)
-		if err := cmp.Or(c.require("group"), err); err != nil {
+		if err != nil {
 			return nil, err
 		}
 		if only != nil && len(args) > 1 {

@@ -146,7 +146,7 @@ func TestJobsAndDeadLettersAreFoundByTheirFields(t *testing.T) {
 		{"", 64, "dlq redrive q -g g --filter k", "field=value"},
 		{"", 64, "dlq redrive q -g g --filter k=a 1-1", "cannot be combined"},
 		{"", 0, "dlq redrive q -g g --filter k=none", "Redrove 0"},
-		{"", 0, "dlq redrive q -g g --filter k=a", "Redrove 2"},
+		{"", 0, "dlq redrive q --filter k=a", "Redrove 2"},
 		{"", 0, "dlq list q --limit 1", "k=b"},
 	})
 }

@@ -31,6 +31,10 @@ func TestSubcommandsAcceptWhatPeopleType(t *testing.T) {
 		{0, "dlq list s --json", `"job_id": "1-1"`},
 		{1, "dlq redrive {s}.dead --group other", "no dead letters of group"},
 		{0, "dlq redrive {s}.dead --group g", "Redrove 1 dead letter"},
+		{1, "dlq redrive {s}.dead", "pass the name of the queue, or --group"},
+		{0, "dlq redrive s", "Redrove 0 dead letters"},
+		{0, "group create s other --ack-wait 1m", "Created"},
+		{1, "dlq redrive s", "several work queues"},
 	} {
 		if out := n.exits(row.code, row.line); !strings.Contains(out, row.want) {
 			t.Errorf("%s: got %q, want %q", row.line, out, row.want)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -187,7 +188,15 @@ func (a *Admin) queueOf(ctx context.Context, of origin) (string, error) {
 }
 
 // Redrive returns dead letters to their group: those with the IDs, or all that exist now and pass a filter.
+// group may be empty if name has one work queue.
 func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.ID, only *filter.Filter) (Done, error) {
+	group, err := a.chooseQueue(ctx, name, group)
+	if errors.Is(err, errNoQueue) {
+		err = fmt.Errorf("stream %q has no work queue: pass the name of the queue, or --group", name)
+	}
+	if err != nil {
+		return Done{}, err
+	}
 	if group == "" { // origins would select all
 		return Done{}, plan.NoGroup(name, group)
 	}
