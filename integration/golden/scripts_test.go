@@ -12,6 +12,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/release"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -28,7 +30,7 @@ type scriptLog struct {
 
 var scriptLogs = []scriptLog{
 	{"0.2.0", "0.2.0", 2}, {"0.2.0", "0.3.0", 2}, {"0.3.0", "0.3.0", 3}, {"0.4.0", "0.4.0", 4}, {"0.5.0", "0.5.0", 5}, {"0.6.0", "0.6.0", 6},
-	{"0.7.0", "0.7.0", 7}, {"0.8.0", "0.8.0", 8},
+	{"0.7.0", "0.7.0", 7}, {"0.8.0", "0.8.0", 8}, {"0.9.0", "0.9.0", 9},
 }
 
 func (l scriptLog) name() string { return fmt.Sprintf("%s-level-%d", l.writer, l.level) }
@@ -81,7 +83,12 @@ func TestScriptsReplayAsTheProgramsRanThem(t *testing.T) {
 
 // write runs each command of the transcripts in a script, saves the stored replies next to the data directory, and kills the node.
 func (l scriptLog) write(t *testing.T, dir string) {
-	binary := func(version string) string { return filepath.Join(*programs, "millrace-"+version) }
+	binary := func(version string) string {
+		if version == release.Version { // the commit of a release cannot name itself
+			return node.Program(t)
+		}
+		return filepath.Join(*programs, "millrace-"+version)
+	}
 	kill(serveProgram(t, binary(l.creator), dir, kinds[0], "--partitions", "1"))
 	nodes := serveProgram(t, binary(l.writer), dir, kinds[0], "--partitions", "1")
 	defer kill(nodes)
