@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,7 +21,7 @@ const (
 	nodesPerTick = 16
 	// A node calls each other node once in a round, and at each tick while it has news.
 	ticksPerRound = 4
-	// reportTicks is for how many ticks a report is valid, and a delay of the process is remembered.
+	// reportTicks is for how many ticks a report is valid.
 	reportTicks   = 12
 	maxProbePause = 3 * time.Second
 	// Some networks drop only large packets. To detect that, a call is padded beyond the size of a jumbo
@@ -49,7 +48,7 @@ type reports struct {
 	mu     sync.Mutex // guards the fields below
 	peers  map[uint64]*peerReport
 	due    time.Time // of the next tick
-	delays [reportTicks]time.Duration
+	delays fitness.Delays
 	sent   fitness.Report // at the last tick
 	disk   fitness.Samples
 	writes int64 // Disk.Latency at the last sample
@@ -101,8 +100,7 @@ func (r *reports) tick(ctx context.Context) {
 	defer r.mu.Unlock()
 	now := time.Now()
 	tick := syncx.Ticks(r.due, r.intervalLocked())
-	copy(r.delays[1:], r.delays[:])
-	r.delays[0] = now.Sub(r.due)
+	r.delays.Add(now.Sub(r.due))
 	if tick%ticksPerRound == 0 {
 		r.sampleDiskLocked()
 	}
@@ -160,10 +158,9 @@ func sameLinks(a, b fitness.Report) bool {
 // ownLocked returns this node's report, and updates the set of peers.
 func (r *reports) ownLocked(now time.Time) fitness.Report {
 	writes, total, pending := r.c.o.Disk.Latency()
-	delays := r.delays
-	slices.Sort(delays[:])
+	usual, longest := r.delays.Summary()
 	own := fitness.Report{
-		Boot: r.c.o.Boot, UsualDelay: delays[reportTicks/2], Delay: max(delays[reportTicks-1], now.Sub(cmp.Or(r.due, now))),
+		Boot: r.c.o.Boot, UsualDelay: usual, Delay: max(longest, now.Sub(cmp.Or(r.due, now))),
 		Disk: fitness.DiskReport{Timing: r.disk.Timing(pending), Full: r.full}, Links: map[uint64]fitness.LinkReport{},
 	}
 	if r.c.o.FileStall != nil {

@@ -191,6 +191,25 @@ func TestLinkThatIsStillConnectingStartsNoProbation(t *testing.T) {
 	}
 }
 
+// The round trips of a link are known after four ticks.
+func TestNewProcessOnABusyMachineStartsNoProbation(t *testing.T) {
+	var delays fitness.Delays
+	for range len(fitness.Samples{}) {
+		delays.Add(30 * ms)
+	}
+	report := func(r *fitness.Report) { r.UsualDelay, r.Delay = delays.Summary() }
+	w := newWorld(3).edit(report, 2, 3).links(60*ms, 2, 3).pass(time.Second)
+	if l := w.Links[fitness.PairOf(2, 3)]; l.OnProbation || l.Condition.IsFault() {
+		t.Errorf("with late timers, the link is %+v", l)
+	}
+	for range 12 {
+		delays.Add(0)
+	}
+	if l := w.edit(report, 2, 3).pass(time.Second).Links[fitness.PairOf(2, 3)]; l.Condition != fitness.Slow {
+		t.Errorf("with punctual timers, the link is %+v", l)
+	}
+}
+
 func TestLinkBetweenUnreachableNodesIsNoFault(t *testing.T) {
 	w := newWorld(5).links(0, 1, 2, 3)
 	delete(w.in.Reports, 2)

@@ -61,3 +61,24 @@ func (s *Samples) Add(d time.Duration) {
 func (s *Samples) Timing(pending time.Duration) Timing {
 	return Timing{Sustained: slices.Min(s[:]), Latest: s[0], Pending: pending}
 }
+
+// Delays holds how late a process was for its last ticks.
+type Delays struct {
+	ring  [12]time.Duration
+	added int
+}
+
+// Add records the delay of a tick.
+func (d *Delays) Add(delay time.Duration) {
+	d.ring[d.added%len(d.ring)] = delay
+	d.added++
+}
+
+// Summary returns the median and the longest delay, or zeros before the first tick. Only recorded ticks count,
+// because a new process measures its links before the ring is full.
+func (d *Delays) Summary() (usual, longest time.Duration) {
+	ring := d.ring
+	sorted := ring[:min(max(d.added, 1), len(ring))]
+	slices.Sort(sorted)
+	return sorted[len(sorted)/2], sorted[len(sorted)-1]
+}
