@@ -80,9 +80,11 @@ func TestProtectedModeRejectsForwardedRequests(t *testing.T) {
 	want("200", "X-Forwarded-For", "192.0.2.7", "Authorization", login)
 }
 
-// The test is not parallel, because it measures the allocations of the process.
 func TestRequestOfTinyFieldsIsRejectedBeforeItIsDecoded(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "the gate's race build has no inlining, without which iterators allocate")
+	if suite.RerunAlone(t) { // maxmemory limits the whole process
+		return
+	}
 	const size, maxMemory = 10 << 20, 128 << 20
 	runtime.GC()
 	p := start(t, newDisk(), servertest.OnHTTP("127.0.0.1:0"), func(c *config.Config) { c.MaxMemory = maxMemory })

@@ -12,7 +12,8 @@
 // A test file that imports a slow-to-compile library uses the build tag gate instead, because a skipped test is still compiled. The
 // gate, trials and soak runs set that tag; the gate's run with -race does not.
 //
-// A package whose tests run on one thread uses all cores through RunInProcesses.
+// A package whose tests run on one thread uses all cores through RunInProcesses. A test that limits the memory of the
+// process calls RerunAlone.
 //
 // A test that needs another program finds it with Tool, or reports its absence with Missing.
 //

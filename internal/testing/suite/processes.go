@@ -94,3 +94,17 @@ func appendInputs(dir string, names []string) error {
 	}
 	return errors.Join(err, os.WriteFile(path, all, 0o600))
 }
+
+// RerunAlone runs a top-level test in a new process, and reports whether it did. The test then returns.
+// It is for tests that depend on the memory of the process, which stays larger after other tests.
+func RerunAlone(t *testing.T) bool {
+	t.Helper()
+	only := "^" + t.Name() + "$"
+	if flag.Lookup("test.run").Value.String() == only {
+		return false
+	}
+	if out, err := exec.CommandContext(t.Context(), os.Args[0], "-test.run="+only).CombinedOutput(); err != nil {
+		t.Errorf("in its own process: %v\n%s", err, out)
+	}
+	return true
+}
