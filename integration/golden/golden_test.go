@@ -16,6 +16,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
@@ -41,7 +42,7 @@ const (
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // the heap is small, and CPU time is scarce
 	rewrite(false)
-	os.Exit(m.Run())
+	os.Exit(node.Tests{M: m}.Run())
 }
 
 // rewrite enables or disables updating transcripts. The transcripts of a release are compatibility guarantees, so no command-line flag
