@@ -91,7 +91,11 @@ func addAtDepth128(j *job) (float64, error) {
 
 func addIdempotently(j *job) (float64, error) {
 	// The servers' defaults differ, and this is the most that Redis accepts.
-	if _, err := j.do("CONFIG", "SET", "stream-idmp-maxsize", "10000"); err != nil {
+	_, err := j.do("CONFIG", "SET", "stream-idmp-maxsize", "10000")
+	if err != nil && strings.Contains(err.Error(), "Unknown option") {
+		return 0, fmt.Errorf("a Redis with IDMP (8.6 or later) is %w", errNotInstalled)
+	}
+	if err != nil {
 		return 0, err
 	}
 	return benchmarked(128, "-r 1000000000 XADD s IDMP p __rand_int__ * f "+payload)(j)
