@@ -20,8 +20,17 @@ import (
 type sequenceWakeups struct {
 	*proposer
 	pipeline uint64
-	cuts     bool                  // the sequence can be cut into pieces
-	unread   map[blocking.Key]bool // the keys with new data for blocked reads, which may include blocking.AnyKey
+	cuts     bool // the sequence can be cut into pieces
+	// late has the keys that waiters use after the sequence: those with new data for blocked reads,
+	// which may include blocking.AnyKey, and the destinations of moves.
+	late map[blocking.Key]bool
+}
+
+func (w *sequenceWakeups) addLate(k blocking.Key) {
+	if w.late == nil {
+		w.late = map[blocking.Key]bool{}
+	}
+	w.late[k] = true
 }
 
 // reserveForSequence is reserveFor for a sequence, which is the last request of the batch.
@@ -59,13 +68,16 @@ func (w *sequenceWakeups) reserveForUnit(unit []*Request) (woken []*Request) {
 		for _, wake := range w.wakes {
 			wake.Certain = wake.Certain && w.cuts && !w.uses(unit[i+1:], func(k blocking.Key) bool { return k == wake.Key })
 			woken = append(woken, w.reserve(w.pipeline, wake)...)
-			if wake.Key != blocking.AnyKey && !w.waits.hasReads(wake.Key) {
-				continue
+			if wake.Key == blocking.AnyKey || w.waits.hasReads(wake.Key) {
+				w.addLate(wake.Key)
 			}
-			if w.unread == nil {
-				w.unread = map[blocking.Key]bool{}
+		}
+	}
+	for _, retry := range woken {
+		if !w.cuts && retry.waiter.Kind != blocking.Streams {
+			for _, move := range w.state.wakes(retry, nil) {
+				w.addLate(move.Key)
 			}
-			w.unread[wake.Key] = true
 		}
 	}
 	return woken
@@ -73,10 +85,10 @@ func (w *sequenceWakeups) reserveForUnit(unit []*Request) (woken []*Request) {
 
 // endsBefore reports whether a unit must wait for waiters that are served after the sequence.
 func (w *sequenceWakeups) endsBefore(unit []*Request) bool {
-	isUnread := func(k blocking.Key) bool {
-		return w.unread[k] || w.unread[blocking.AnyKey] && w.waits.hasReads(k)
+	isLate := func(k blocking.Key) bool {
+		return w.late[k] || w.late[blocking.AnyKey] && w.waits.hasReads(k)
 	}
-	if len(w.unread) > 0 && w.uses(unit, isUnread) {
+	if len(w.late) > 0 && w.uses(unit, isLate) {
 		return true
 	}
 	if w.holds.none() {

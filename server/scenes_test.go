@@ -63,6 +63,13 @@ var sceneKinds = []scene{
 	},
 }
 
+// rareScenes are played in every run. After a transaction, a node without a replica forwards the commands as one sequence.
+var rareScenes = []scene{
+	{[]string{sceneMover}, []string{sceneSummary, "RPUSH @a 1", "LTRIM @b 1 0", sceneSummary}},
+	{[]string{sceneMover}, []string{sceneSummary, "RPUSH @a 1", "LPUSH @b 2", "RPUSH @a 3", sceneSummary}},
+	{[]string{sceneMover, sceneMover}, []string{sceneSummary, "RPUSH @a 1 2", "LPOP @b", sceneSummary}},
+}
+
 func drawScene(seed uint64) (s scene) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	kinds := []scene{sceneKinds[r.IntN(len(sceneKinds))], sceneKinds[r.IntN(len(sceneKinds))]}[:1+r.IntN(2)]
@@ -161,6 +168,12 @@ func playScenes(t *testing.T, name string, dial func() *servertest.Client, block
 	var clients []*servertest.Client
 	for range 6 {
 		clients = append(clients, dial())
+	}
+	for i, s := range rareScenes {
+		prefix := fmt.Sprint("{k}", name, "rare", i)
+		if want, got := s.model(t, clients[0], prefix+"model:"), s.play(t, clients, prefix+":", blocked); !slices.Equal(got, want) {
+			t.Errorf("%s: with the waiters %q, the pipeline %q\n got %q\nwant %q", name, s.waiters, s.units, got, want)
+		}
 	}
 	differing := 0
 	for seed := *sceneSeed; seed < *sceneSeed+*sceneCount; seed++ {
