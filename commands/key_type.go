@@ -50,7 +50,8 @@ var object = Command{
 var (
 	// The encoding is the one that Redis would choose for the current value with its default limits. Redis itself does not switch back
 	// to a compact encoding when a value shrinks.
-	objectEncoding = objectCommand("encoding", "2.2.3", "Returns the internal encoding of a Redis object.", "",
+	objectEncoding = objectCommand("encoding", "2.2.3", "Returns the internal encoding of a Redis object.",
+		"A SETBIT or BITFIELD that changes no bit keeps the encoding of a string; Redis converts it to `raw`.",
 		func(c *Call, k *keyspace.Key) error {
 			c.Out = wire.AppendBulkString(c.Out, encodingOf(k))
 			return nil

@@ -240,16 +240,24 @@ func diverged(theirs []string) bool {
 	return false
 }
 
-// stores reports whether a command stores a result or a copy under a key. If that key held a value of another type, Redis 7.0 does not
-// wake the clients blocked on it.
-func (t turn) stores() bool {
+// has reports whether a word of a command matches.
+func (t turn) has(words *regexp.Regexp) bool {
 	return slices.ContainsFunc(t.cmds, func(u clientInput) bool {
-		return slices.ContainsFunc(u.args, func(word []byte) bool { return storing.Match(word) })
+		return slices.ContainsFunc(u.args, words.Match)
 	})
 }
 
-// storing matches COPY, the commands that end in STORE, and the option of SORT.
+// storing matches COPY, the commands that end in STORE, and the option of SORT. If their key held a value of another type, Redis 7.0 does not
+// wake the clients blocked on it.
 var storing = regexp.MustCompile(`(?i)^(copy|[a-z]*store)$`)
+
+var settingBits = regexp.MustCompile(`(?i)^(setbit|bitfield)$`)
+
+// keptEncoding is like same after a command that sets bits. If it changes none, it is no write in Millrace, but Redis converts the string.
+func keptEncoding(ours, theirs string) bool {
+	before, isRaw := strings.CutSuffix(theirs, `"raw"`)
+	return same(ours, theirs) || isRaw && (ours == before+`"embstr"` || ours == before+`"int"`)
+}
 
 func blankObject(args [][]byte, f *resptest.Frame) {
 	if len(args) > 1 && f.Kind == ':' {

@@ -105,6 +105,7 @@ type serverPair struct {
 	families     []family
 	commands     int
 	diverged     bool   // the servers have diverged because of a known difference
+	setsBits     bool   // the scenario has had a command that sets bits
 	beforeTurn   func() // may be nil
 }
 
@@ -159,7 +160,9 @@ func (p *serverPair) play(sc *scenario) (diff string, err error) {
 	if err := p.ours.reset(sc.protos); err != nil {
 		return fmt.Sprintf("new connections: %v", err), nil
 	}
+	p.setsBits = false
 	for i, t := range sc.turns {
+		p.setsBits = p.setsBits || t.has(settingBits)
 		for _, t := range p.theirs.apart(t) {
 			if p.theirs.conns[t.conn].waits != nil {
 				continue // Millrace's client is also blocked, or its reply would have arrived
@@ -194,7 +197,7 @@ func (p *serverPair) turn(i int, t turn) (string, error) {
 		return "", nil
 	}
 	if !slices.EqualFunc(got, want, same) {
-		p.diverged = p.missingAgain(p.theirs.conns[t.conn], got, want)
+		p.diverged = p.missingAgain(p.theirs.conns[t.conn], got, want) || p.setsBits && slices.EqualFunc(got, want, keptEncoding)
 		if p.diverged {
 			return "", nil
 		}
@@ -219,7 +222,7 @@ func (p *serverPair) turn(i int, t turn) (string, error) {
 		slices.Sort(got)
 	}
 	if !slices.EqualFunc(got, want, same) {
-		p.diverged = slices.EqualFunc(got, want, servedMore) || len(got) > len(want) && t.stores()
+		p.diverged = slices.EqualFunc(got, want, servedMore) || len(got) > len(want) && t.has(storing)
 		if p.diverged {
 			return "", nil
 		}

@@ -14,6 +14,7 @@
 //   - clock-dependent values: idle times, auto-generated IDs, remaining TTLs;
 //   - undefined orders: KEYS, SCAN, PUBSUB CHANNELS, UNSUBSCRIBE without names, messages for several patterns, hashes and sets;
 //   - the encoding of a collection that has shrunk, and that of small lists and sets, which 7.2 changed;
+//   - the encoding of a string after a SETBIT or BITFIELD that changes no bit;
 //   - changes in Redis 7.2 to 8.8: lag and inactive in XINFO, implicit creation of consumers, error texts of blocked readers, XREAD +,
 //     the arguments that SCAN rejects, the keys that a blocked pop checks when it is woken;
 //   - messages that a connection publishes to itself, which follow the reply since 7.4.
