@@ -144,6 +144,8 @@ always free memory in the background.
 - TIME, RANDOMKEY and math.random return the same values on every replica, and os.clock is derived from the step count.
 - Server commands return only what is identical on all nodes: INFO and COMMAND are abridged, MEMORY USAGE is estimated from the value alone,
   and PUBSUB NUMSUB always returns 1, because a script cannot see whether a channel has subscribers.
+- As in Lua 5.1, the constants 0 and -0 of one function both get the sign of the first. Unlike there, a constant that is a whole condition
+  counts too, so 1/0 is -inf after "if -0 then".
 - redis.log writes at most 100 lines, after the script finishes, to the server log of the client's node.
 - With multiple partitions, a script can access only keys in the partition of its first key, and its KEYS, SCAN and DBSIZE cover only
   that partition. Other partitions are not blocked.
