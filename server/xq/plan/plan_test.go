@@ -385,6 +385,7 @@ func TestDeadLetterPlansMoveOnlyTheSelectedOnes(t *testing.T) {
 		for ids := n.read(1); ids != nil; ids = n.read(1) {
 			n.must("XQ.NACK q g ann FATAL IDS 1 %s", ids[0])
 		}
+		waittest.Until(n.T, "maintenance has moved the parked jobs", func() bool { return len(must.Get(n.Pending("q", "g"))(n.T)) == 0 })
 		var wanted []string
 		seen, before := 0, int(n.must("XLEN {q}.dead").(int64))
 		redrive := n.planned(n.Redrive(plan.Letters{DLQ: "{q}.dead", To: streams.MaxID, Wants: func(l plan.DeadLetter) bool {
