@@ -96,7 +96,7 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 			next = min(next, c.Now+rulesAfterError)
 		}
 		if step.KeepExpired && g.AwaitsDeadLetters() && s.Shard() != nil {
-			next = min(next, c.Now+deadLetterTopicLater) // XQ.SET creates the dead-letter topic last
+			next = min(next, c.Now+deadLetterTopicLater) // the cluster creates a missing dead-letter topic
 		}
 		expired := g.Tally().Expired
 		next = min(next, step.Maintain(g.Rules()))

@@ -22,7 +22,7 @@ import (
 // Node is a running node. It stops when its test ends.
 type Node struct {
 	*inprocess.Process
-	log *servertest.Log
+	Log *servertest.Log
 }
 
 // Start starts a node, and waits until it is ready.
@@ -65,7 +65,7 @@ func (n *Node) Reader(t *testing.T, login string) *servertest.Reader {
 	t.Helper()
 	var found []string
 	waittest.Until(t, "the node serves HTTP", func() bool {
-		found = httpAddr.FindStringSubmatch(n.log.String())
+		found = httpAddr.FindStringSubmatch(n.Log.String())
 		return found != nil
 	})
 	return servertest.NewReader(t, found[1], login)

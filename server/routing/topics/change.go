@@ -16,12 +16,25 @@ import (
 func change(c *call, args [][]byte) (merge.Value, error) { return changeTopic(c, c.topics[0], args) }
 
 func changeTopic(c *call, t *resolved, args [][]byte) (merge.Value, error) {
+	edit, err := editDefinition(c, t, args)
+	if err != nil {
+		return nil, err
+	}
+	return spread(c, t, edit, commands.GroupOfChange(args))
+}
+
+// editDefinition validates a change, and stores it in the topic's definition.
+func editDefinition(c *call, t *resolved, args [][]byte) (merge.Edit, error) {
 	reply, err := c.one(c.command(t, commands.TopicEdit, t.key, args))
 	if err != nil {
-		return nil, rejectedChange(c, t, err)
+		return merge.Edit{}, rejectedChange(c, t, err)
 	}
-	edit := reply.Edit()
-	done, err := updateShards(c, t, edit, commands.GroupOfChange(args))
+	return reply.Edit(), nil
+}
+
+// spread brings an edit of the definition to the shards, and returns the reply of its command.
+func spread(c *call, t *resolved, edit merge.Edit, group []byte) (merge.Value, error) {
+	done, err := updateShards(c, t, edit, group)
 	switch {
 	case err != nil && causeOf(err) != shardMissing:
 		return nil, uncertain(changeUnfinished, err)
@@ -149,14 +162,17 @@ func configure(c *call) (merge.Value, error) {
 			return nil, err
 		}
 	}
-	reply, err := change(c, c.args)
+	edit, err := editDefinition(c, t, c.args)
 	if err != nil {
 		return nil, err
 	}
-	if err := createLike(c, t, deadLetters); err != nil {
-		return nil, uncertain("the settings are stored, but the dead-letter topic was not created", err)
+	// A rejected change must create no topic, and a shard moves its parked jobs as soon as it has the settings.
+	notCreated := createLike(c, t, deadLetters)
+	reply, err := spread(c, t, edit, commands.GroupOfChange(c.args))
+	if err == nil && notCreated != nil {
+		return nil, uncertain("the settings are stored, but the dead-letter topic was not created", notCreated)
 	}
-	return reply, nil
+	return reply, err
 }
 
 // swapDatabases asks all partitions first, because those without a part of the topic would swap.

@@ -105,6 +105,21 @@ func TestQueueSettingsRespectMaxMemory(t *testing.T) {
 	})
 }
 
+func TestParkedJobsMoveToANewDeadLetterTopicWithoutAWarning(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *nodetest.Node, c *servertest.Client) {
+		c.Must(t, "XQ.SET t GROUP g ACKWAIT 9000000")
+		for _, key := range []string{"0", "1", "2", "3"} {
+			id := c.Must(t, "XADD t * k "+key).(string)
+			c.Expect(t, "XREADGROUP GROUP g c STREAMS t >\nXQ.NACK t g c FATAL IDS 1 "+id)
+		}
+		c.Must(t, "XQ.ALTER t GROUP g DEADLETTER 1 dead")
+		waittest.Until(t, "the parked jobs have moved", func() bool { return c.Must(t, "XLEN dead") == int64(4) })
+		if p.Log.Has("queue-dead-letter-failed") {
+			t.Error("a shard got the settings before the dead-letter topic existed")
+		}
+	})
+}
+
 func TestDeadLettersKeepFlowingAfterTheirTopicIsDeleted(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *nodetest.Node, c *servertest.Client) {
 		id := c.Must(t, "XADD t * k 2").(string)
