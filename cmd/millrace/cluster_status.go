@@ -26,7 +26,7 @@ func newClusterStatus() *cobra.Command {
 			"  LEADER OF   the partitions that the node leads\n" +
 			"  LAG         for each partition, how many log entries the node is behind the leader; ? if unknown\n" +
 			"  LEVEL       the feature level of the node's logs, which versions with a lower maximum level cannot read;\n" +
-			"              8 of 9 means that the node is at level 8 and its version supports level 9\n" +
+			"              9 of 10 means that the node is at level 9 and its version supports level 10\n" +
 			"  IF DOWN     whether writes continue while the node is down\n" +
 			"  ZONE        the zone setting, if any node has one\n\n" +
 			"Lines below the table name slow or stalled disks, and broken, flapping or slow links between nodes.\n" +

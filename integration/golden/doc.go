@@ -17,7 +17,7 @@
 // These files are never rewritten. Each release adds its own directory. Copy the previous version's text files, add the new commands
 // to commands.txt and queries for them to the transcripts, and then run this with the release's binary:
 //
-//	go test ./integration/golden -run TestWrite -args -version 0.9.0 -program PATH
+//	go test ./integration/golden -run TestWrite -args -version 0.10.0 -program PATH
 //
 // This fails if commands.txt lacks a command or option that the log can contain. Everything that a release can log is therefore
 // present in a preserved log. The commands must leave no work for maintenance, which would change the digest. In the transcripts,

@@ -13,7 +13,7 @@ import (
 )
 
 // LastRelease is the commit of the newest released version.
-const LastRelease = "20da40fe"
+const LastRelease = "8471bfac"
 
 var commitID = regexp.MustCompile(`^[0-9a-f]{7,}$`)
 

@@ -8,7 +8,7 @@ import (
 
 func TestFeatureLevelsAreDefinedOnce(t *testing.T) {
 	t.Chdir(root)
-	bare := regexp.MustCompile(`([lL]evel(\(\))? ([<>]=?|[=!]=) |BelowLevel\(|Allows\()[2-9]\b|\b([lL]evel[A-Z]\w*|\w+Level) += [2-9]\b`)
+	bare := regexp.MustCompile(`([lL]evel(\(\))? ([<>]=?|[=!]=) |BelowLevel\(|Allows\()([2-9]|\d\d)\b|\b([lL]evel[A-Z]\w*|\w+Level) += ([2-9]|\d\d)\b`)
 	var code strings.Builder
 	for _, top := range []string{"cmd", "commands", "internal/state/keyed", "messaging", "replication", "resp", "server"} {
 		for _, file := range filesBelow(t, top, ".go") {

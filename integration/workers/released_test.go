@@ -87,46 +87,7 @@ func main() { panic(syscall.Exec(%q, os.Args, os.Environ())) }
 
 // announcedBreaks lists the tests of the last release that assert what the changelog has since
 // changed on purpose. Today's suites have their successors. Empty the list at each release.
-var announcedBreaks = []struct{ file, test, reason string }{
-	{
-		"node/test/package.test.mjs", "deduplicates a job with a delay of 0",
-		"an add with an ID and a delay of 0 returns that ID, and is no duplicate of an add without a delay",
-	},
-	{
-		"node/test/package.test.mjs", "retries a delayed job before its due time, but not after",
-		"a delayed add with an ID is retried after its due time too, instead of reporting an unknown outcome",
-	},
-	{
-		"node/test/typed.test.mjs", "runs a delayed job once if it is added again after it is done",
-		"add cannot reuse the ID of a delayed job within the deduplication window",
-	},
-	{
-		"python/tests/test_typed.py", "test_delayed_job_runs_once_if_it_is_added_again_after_it_is_done",
-		"add cannot reuse the ID of a delayed job within the deduplication window",
-	},
-	{"python/tests/test_package.py", "test_bad_arguments_add_nothing", "add accepts a negative delay"},
-	{"node/test/jobs.test.mjs", "a server below level 6 is reported as such", needsLevel8},
-	{"node/test/typed.test.mjs", "adds a delayed job on a server without ONCE", needsLevel8},
-	{"node/test/typed.test.mjs", "rejects unique on an old server", needsLevel8},
-	{"python/tests/test_errors.py", "test_replies_of_older_servers_are_recognized", needsLevel8},
-	{"python/tests/test_typed.py", "test_delayed_job_is_added_on_a_server_without_once", needsLevel8},
-	{"python/tests/test_typed.py", "test_unique_needs_a_current_server", needsLevel8},
-	{"node/test/link.test.mjs", "${name} does not affect the next connection", sendsInfo},
-	{"python/tests/test_connections.py", "test_deadline_includes_the_wait_for_a_connection", sendsInfo},
-	{"node/test/jobs.test.mjs", "any return value finishes the job in one attempt", droppedResult},
-	{"python/tests/test_jobs.py", "test_unfit_results_are_dropped_and_the_others_kept", droppedResult},
-	{"../integration/workers/answers_test.go", "only the operator has set a history", droppedResult},
-	{"node/test/jobs.test.mjs", "errors keep their meaning when ${name} in a thread", needsHistory},
-	{"node/test/isolation.test.mjs", "a suspect starts beside an endless handler, and can wait for another worker", needsHistory},
-	{"python/tests/test_typed.py", "test_invalid_arguments_change_nothing", "typed data can have bytes"},
-}
-
-const (
-	needsLevel8   = "the packages need level 8"
-	droppedResult = "a result that was not stored is reported as dropped, and is an error of result"
-	needsHistory  = "result fails at once on a queue without a history"
-	sendsInfo     = "the packages first send INFO, which the test's mock does not expect"
-)
+var announcedBreaks = []struct{ file, test, reason string }{}
 
 // skipAnnouncedBreaks disables those tests in the release's directory clients.
 func skipAnnouncedBreaks(t *testing.T, clients string) {

@@ -3,7 +3,7 @@ package release
 import "runtime/debug"
 
 // Version is the version of this program. With the suffix -dev it names the upcoming release.
-const Version = "0.9.0"
+const Version = "0.10.0-dev"
 
 // Commit returns the commit that the program was built from, or "" if the Go toolchain did not record it.
 func Commit() string { return recorded("vcs.revision") }

@@ -5,7 +5,7 @@ go 1.27.0
 require (
 	github.com/ThreeDotsLabs/watermill v1.5.3
 	github.com/ThreeDotsLabs/watermill-redisstream v1.4.5
-	github.com/millrace-io/millrace v0.9.0
+	github.com/millrace-io/millrace v0.10.0
 	github.com/redis/go-redis/v9 v9.24.1
 )
 

@@ -19,7 +19,11 @@ func FloorOf(knows uint32) uint32 {
 }
 
 // Versions maps each level to the release that introduced it. A release gets one level for all of its additions to the log.
-var Versions = [...]string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0", 5: "0.5.0", 6: "0.6.0", 7: "0.7.0", 8: "0.8.0", 9: "0.9.0"}
+// Compare levels, never these names: as text, 0.10.0 sorts before 0.9.0.
+var Versions = [...]string{
+	1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0", 5: "0.5.0",
+	6: "0.6.0", 7: "0.7.0", 8: "0.8.0", 9: "0.9.0", 10: "0.10.0",
+}
 
 // VersionOf returns the release that introduced a level, for a message.
 func VersionOf(level uint32) string {
