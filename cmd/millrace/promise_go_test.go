@@ -15,6 +15,9 @@ import (
 	_ "github.com/millrace-io/millrace/messaging/kafka"
 	_ "github.com/millrace-io/millrace/messaging/millrace"
 	_ "github.com/millrace-io/millrace/messaging/nats"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 const module = "github.com/millrace-io/millrace/"
@@ -48,10 +51,12 @@ func goNames(t *testing.T) (lines []string) {
 // compiled locates the compiler's export data for the importable packages and their imports.
 func compiled(t *testing.T) importer.Lookup {
 	t.Helper()
-	args := []string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}
+	var packages []string
 	for _, pkg := range importable {
-		args = append(args, module+pkg)
+		packages = append(packages, module+pkg)
 	}
+	must.OK(t, suite.TrackSources(packages...))
+	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, packages...)
 	out, err := exec.Command("go", args...).Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)

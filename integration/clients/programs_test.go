@@ -133,6 +133,7 @@ func TestClientPHP(t *testing.T) {
 // needs skips the test if the check command does not find the library, and names the Debian package that provides it.
 func needs(t *testing.T, debian string, check ...string) {
 	t.Helper()
+	suite.Uncached()
 	if out, err := exec.CommandContext(t.Context(), check[0], check[1:]...).CombinedOutput(); err != nil {
 		suite.Missing(t, "Debian's %s is not installed: %s: %v %s", debian, check[0], err, node.LastLine(string(out)))
 	}

@@ -70,9 +70,7 @@ func TestClientsWithTLS(t *testing.T) {
 }
 
 func pingFromPython(t *testing.T, p *node.Server, ca *certtest.Authority) {
-	if err := exec.Command("/usr/bin/python3", "-c", "import redis").Run(); err != nil {
-		suite.Missing(t, "redis-py is not installed")
-	}
+	needs(t, "python3-redis", "/usr/bin/python3", "-c", "import redis")
 	const program = `import redis, sys
 host, port = sys.argv[1].split(":")
 c = redis.Redis(host, port, ssl=True, ssl_ca_certs=sys.argv[2], ssl_certfile=sys.argv[3], ssl_keyfile=sys.argv[4])

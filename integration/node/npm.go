@@ -48,6 +48,7 @@ func npmInstall(dir, name string) error {
 // InstallPrograms returns the directory of the Node.js programs, or skips the test.
 func InstallPrograms(t *testing.T, programs func(*testing.T) (string, error)) (dir string) {
 	t.Helper()
+	suite.Uncached()
 	suite.Tool(t, "npm")
 	suite.Tool(t, "node")
 	if err := exec.CommandContext(t.Context(), "node", "-e", "process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)").Run(); err != nil {

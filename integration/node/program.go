@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -14,7 +15,11 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
-const command = "github.com/millrace-io/millrace/cmd/millrace"
+const (
+	module     = "github.com/millrace-io/millrace"
+	command    = module + "/cmd/millrace"
+	consoleDir = "/server/web/console"
+)
 
 // scratch is the directory that Tests.Run creates for the binary and for the race reports of child processes.
 var scratch string
@@ -58,6 +63,7 @@ func races(prefix string) error {
 }
 
 // Program returns the path of the millrace binary, built with -race if the test is. Its directory is removed after the last test.
+// go test repeats the package's tests after the binary's sources change. Those of the console count once a test calls Server.Console.
 func Program(t testing.TB) string {
 	t.Helper()
 	path, err := program()
@@ -73,16 +79,12 @@ var program = sync.OnceValues(func() (string, error) {
 	if scratch == "" {
 		return "", errors.New("TestMain must run the tests by node.Tests")
 	}
-	paths, err := sources()
+	paths, err := sourcesWithoutConsole()
 	if err != nil {
 		return "", err
 	}
-	// go test records the module files that a test accesses, and reruns the test when one changes.
-	// Directories are included to detect new files.
-	for _, path := range paths {
-		if _, err := os.Stat(path); err != nil {
-			return "", err
-		}
+	if err := suite.Track(paths...); err != nil {
+		return "", err
 	}
 	// Packages that start together take turns, so that the second finds the executable in the cache.
 	// The builds with and without -race lock different files.
@@ -102,18 +104,13 @@ var program = sync.OnceValues(func() (string, error) {
 	return path, nil
 })
 
-// sources returns go.mod, and the directories and files of this module that the program is built from.
-func sources() ([]string, error) {
-	const files = `{{if and .Module .Module.Main}}{{$dir := .Dir}}{{println .Module.GoMod}}{{println $dir}}` +
-		`{{range .GoFiles}}{{$dir}}/{{println .}}{{end}}{{range .EmbedFiles}}{{$dir}}/{{println .}}{{end}}{{end}}`
-	list := exec.Command("go", "list", "-deps", "-f", files, command)
-	list.Stderr = os.Stderr
-	out, err := list.Output()
-	if err != nil {
-		return nil, fmt.Errorf("list the sources of millrace: %w", err)
-	}
-	return strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' }), nil
+func sourcesWithoutConsole() ([]string, error) {
+	paths, err := suite.Sources(command)
+	return slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path, consoleDir) }), err
 }
+
+// trackConsole makes go test repeat the package's tests after the console changes.
+var trackConsole = sync.OnceValue(func() error { return suite.TrackSources(module + consoleDir) })
 
 // Standalone starts a standalone node for a client test, and returns its address. The node is killed when the test ends.
 func Standalone(t testing.TB, args ...string) (addr string) {

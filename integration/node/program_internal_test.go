@@ -68,14 +68,17 @@ func TestRaceInAKilledProcessIsReported(t *testing.T) {
 	}
 }
 
-func TestSourcesIncludeTheCommandAndEmbeddedFiles(t *testing.T) {
-	paths, err := sources()
+func TestSourcesIncludeTheCommandAndEmbeddedFilesButNotTheConsole(t *testing.T) {
+	paths, err := sourcesWithoutConsole()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, suffix := range []string{"/go.mod", "/cmd/millrace", "/cmd/millrace/main.go", "/streams/stream.go", ".html"} {
-		if !slices.ContainsFunc(paths, func(path string) bool { return strings.HasSuffix(path, suffix) }) {
-			t.Errorf("no source ends in %s", suffix)
+	for suffix, want := range map[string]bool{
+		"/go.mod": true, "/cmd/millrace": true, "/cmd/millrace/main.go": true, "/streams/stream.go": true, "/config/page.txt": true,
+		"/console/page.go": false, "/nodes.html": false,
+	} {
+		if got := slices.ContainsFunc(paths, func(path string) bool { return strings.HasSuffix(path, suffix) }); got != want {
+			t.Errorf("a source ends in %s: %t, want %t", suffix, got, want)
 		}
 	}
 }

@@ -78,6 +78,9 @@ var httpAddr = regexp.MustCompile(`over HTTP","addr":"([^"]+)"`)
 
 // Console returns the address of a node's console.
 func (p *Server) Console() string {
+	if err := trackConsole(); err != nil {
+		p.T.Fatal(err)
+	}
 	found := httpAddr.FindStringSubmatch(p.Log())
 	if found == nil {
 		p.T.Fatalf("no address for HTTP in the log:\n%s", p.Log())

@@ -97,11 +97,20 @@ func RunCode(t *testing.T, code string) *bufio.Reader {
 // BuildCode builds a Go program, and returns its path.
 func BuildCode(t *testing.T, code string) string {
 	t.Helper()
-	dir := t.TempDir()
-	source, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "program")
+	source := filepath.Join(t.TempDir(), "main.go")
 	if err := os.WriteFile(source, []byte(code), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	return Build(t, source)
+}
+
+// Build builds a Go package or file, and returns the path of the program.
+func Build(t *testing.T, source string) string {
+	t.Helper()
+	if err := suite.TrackSources(source); err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(t.TempDir(), "program")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -29,10 +28,7 @@ import (
 // startAnswerExample runs examples/answer, and returns the URL of its page.
 func startAnswerExample(t *testing.T, args ...string) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "answer")
-	if out, err := exec.Command("go", "build", "-o", program, "../../examples/answer").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	program := node.Build(t, "../../examples/answer")
 	app := exec.CommandContext(t.Context(), program, append(args, "-addr", "127.0.0.1:0")...)
 	app.Env = append(os.Environ(), "MILLRACE_HTTP_TOKEN_KEY="+tokenKey, "MILLRACE_REQUIREPASS=admin")
 	app.Stderr = t.Output()

@@ -166,6 +166,7 @@ func goDriver(t *testing.T) []string {
 
 func nodeDriver(t *testing.T) []string {
 	suite.Heavy(t, suite.Gate, "needs Node.js; millrace consume runs the same scenarios")
+	suite.Uncached()
 	track(t, nodePackage+"/*.json", nodePackage+"/src/*", nodePackage+"/test/*", errorsPage)
 	_, missing := exec.LookPath("npm")
 	if _, err := os.Stat(nodePackage + "/node_modules"); err != nil || missing != nil {
@@ -208,10 +209,7 @@ func track(t *testing.T, patterns ...string) {
 	for _, pattern := range patterns {
 		files, err := filepath.Glob(pattern)
 		must.OK(t, err)
-		for _, file := range files {
-			_, err := os.Stat(file)
-			must.OK(t, err)
-		}
+		must.OK(t, suite.Track(files...))
 	}
 }
 

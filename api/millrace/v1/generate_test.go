@@ -21,6 +21,7 @@ const root = "../../.."
 
 func TestGeneratedCodeIsNotStale(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "builds and runs the code generators")
+	suite.Uncached() // go.mod has the generators' versions
 	files, err := generate()
 	if err != nil {
 		t.Fatal(err)

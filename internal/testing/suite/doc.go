@@ -15,7 +15,8 @@
 // A package whose tests run on one thread uses all cores through RunInProcesses. A test that limits the memory of the
 // process calls RerunAlone.
 //
-// A test that needs another program finds it with Tool, or reports its absence with Missing.
+// A test that needs another program finds it with Tool, or reports its absence with Missing. go test cannot see what
+// a child process reads, so a test declares that with Track, TrackSources or Uncached.
 //
 // Imported by tests only. It imports nothing of the module.
 package suite

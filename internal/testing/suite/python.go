@@ -10,6 +10,7 @@ import (
 // the system's. Without either, it calls Missing.
 func Python(t testing.TB) string {
 	t.Helper()
+	Uncached()
 	python, err := findPython()
 	if err != nil {
 		Missing(t, "needs Python with redis-py, which clients/install installs")

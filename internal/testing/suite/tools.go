@@ -25,6 +25,7 @@ func ToolsRequired() bool { return os.Getenv("CI") != "" && os.Getenv("TEST_SUIT
 // Tool returns the path of a program. If it is not installed, Tool calls Missing.
 func Tool(t testing.TB, name string) string {
 	t.Helper()
+	trackTools()
 	path, err := exec.LookPath(name)
 	if err != nil {
 		Missing(t, "%s is not installed", name)
