@@ -7,16 +7,24 @@ const imagePage = 4096
 // zeros.
 type image struct {
 	size  int64
-	pages map[int64]*[imagePage]byte
+	pages map[int64]page
 }
 
-func newImage() *image { return &image{pages: map[int64]*[imagePage]byte{}} }
+// page is a part of an image. A write of a whole page is not copied, so the live and the durable content of a file share it.
+type page struct {
+	bytes  *[imagePage]byte
+	shared bool // bytes is immutable
+}
+
+func newImage() *image { return &image{pages: map[int64]page{}} }
 
 func (im *image) clone() *image {
-	c := &image{size: im.size, pages: make(map[int64]*[imagePage]byte, len(im.pages))}
+	c := &image{size: im.size, pages: make(map[int64]page, len(im.pages))}
 	for i, p := range im.pages {
-		q := *p
-		c.pages[i] = &q
+		if !p.shared {
+			p.bytes = new(*p.bytes)
+		}
+		c.pages[i] = p
 	}
 	return c
 }
@@ -30,7 +38,7 @@ func (im *image) readAt(b []byte, off int64) int {
 	for n := 0; n < len(b); {
 		at := off + int64(n)
 		part := b[n:min(len(b), n+int(imagePage-at%imagePage))]
-		if p := im.pages[at/imagePage]; p != nil {
+		if p := im.pages[at/imagePage].bytes; p != nil {
 			copy(part, p[at%imagePage:])
 		} else {
 			clear(part)
@@ -40,28 +48,44 @@ func (im *image) readAt(b []byte, off int64) int {
 	return len(b)
 }
 
+// writeAt retains b, which must never change again.
 func (im *image) writeAt(b []byte, off int64) {
 	im.grow(off + int64(len(b)))
 	for n := 0; n < len(b); {
 		at := off + int64(n)
-		p := im.pages[at/imagePage]
-		if p == nil {
-			p = new([imagePage]byte)
-			im.pages[at/imagePage] = p
+		if at%imagePage == 0 && len(b)-n >= imagePage {
+			im.pages[at/imagePage] = page{bytes: (*[imagePage]byte)(b[n:]), shared: true}
+			n += imagePage
+			continue
 		}
-		n += copy(p[at%imagePage:], b[n:])
+		n += copy(im.writable(at / imagePage)[at%imagePage:], b[n:])
 	}
+}
+
+// writable returns a page that only this image has, and allocates or copies it if necessary.
+func (im *image) writable(i int64) *[imagePage]byte {
+	p := im.pages[i]
+	switch {
+	case p.bytes == nil:
+		p.bytes = new([imagePage]byte)
+	case p.shared:
+		p.bytes = new(*p.bytes)
+	default:
+		return p.bytes
+	}
+	im.pages[i] = page{bytes: p.bytes}
+	return p.bytes
 }
 
 func (im *image) grow(size int64) { im.size = max(im.size, size) }
 
 func (im *image) truncate(size int64) {
-	for i, p := range im.pages {
+	for i := range im.pages {
 		switch start := i * imagePage; {
 		case start >= size:
 			delete(im.pages, i)
 		case size-start < imagePage:
-			clear(p[size-start:])
+			clear(im.writable(i)[size-start:])
 		}
 	}
 	im.size = size
