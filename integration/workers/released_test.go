@@ -48,8 +48,9 @@ func checkPython(t *testing.T, dir, pkg string) {
 	if err != nil {
 		suite.Missing(t, "needs mypy, which clients/install installs")
 	}
+	cache := filepath.Join(suite.CacheDir(), "mypy-tests", t.Name()) // it saves checking the standard library and redis-py again
 	mustRun(t, dir, "env", "MYPYPATH="+absolute(t, pkg+"/src"),
-		mypy, "--strict", "--follow-imports", "silent", "--cache-dir", t.TempDir(), "program.py")
+		mypy, "--strict", "--follow-imports", "silent", "--cache-dir", cache, "program.py")
 }
 
 func absolute(t *testing.T, path string) string { return must.Get(filepath.Abs(path))(t) }

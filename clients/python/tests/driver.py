@@ -10,6 +10,10 @@ import time
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
+# redis-py imports OpenTelemetry if it is installed, which takes a quarter of a driver's start.
+if not json.loads(sys.argv[2]).get("telemetry"):
+    sys.modules["opentelemetry"] = None
+
 import millrace
 
 own_queue: millrace.Queue  # of a worker, for the jobs that its handlers add
