@@ -1,9 +1,11 @@
 package settings
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -17,10 +19,27 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed")
-	seeds     = flag.Uint64("seeds", 4, "the number of runs for each pair")
+	seeds     = flag.Uint64("seeds", 0, "the number of runs for each pair; 0: one, and four in the trials")
 )
 
 const stepsPerRun = 150
+
+func TestMain(m *testing.M) {
+	suite.Tune()
+	os.Exit(m.Run())
+}
+
+// eachSeed runs a simulation of some options with each seed that the flags ask for.
+func eachSeed(t *testing.T, tokens []string, simulate func(t *testing.T, tokens []string, seed uint64)) {
+	for i := range cmp.Or(*seeds, 4) {
+		t.Run(fmt.Sprint("seed=", *firstSeed+i), func(t *testing.T) {
+			if i > 0 && *seeds == 0 {
+				suite.Heavy(t, suite.Trials, "a further seed")
+			}
+			simulate(t, tokens, *firstSeed+i)
+		})
+	}
+}
 
 type promise string
 
@@ -51,7 +70,7 @@ func TestEachPairKeepsThePromisesOrIsReported(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for i, a := range all {
 				for _, b := range all[i:] {
-					t.Run(a.Token+"+"+b.Token, func(t *testing.T) { simulatePair(t, append(slices.Clip(base), a.Token, b.Token)) })
+					t.Run(a.Token+"+"+b.Token, func(t *testing.T) { eachSeed(t, append(slices.Clip(base), a.Token, b.Token), simulatePair) })
 				}
 			}
 		})
@@ -60,34 +79,32 @@ func TestEachPairKeepsThePromisesOrIsReported(t *testing.T) {
 
 var table = commandstest.Table()
 
-func simulatePair(t *testing.T, tokens []string) {
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
-		rng := rand.New(rand.NewPCG(seed, hashOf(tokens)))
-		args, ok := drawArguments(tokens, rng)
-		if !ok {
-			return
+func simulatePair(t *testing.T, tokens []string, seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, hashOf(tokens)))
+	args, ok := drawArguments(tokens, rng)
+	if !ok {
+		return
+	}
+	m := newMachine(t, table, seed)
+	m.transcript = []string{fmt.Sprint("-seed ", seed, " -seeds 1")}
+	if args.reordersKeys() {
+		checkRejected(m, args)
+		return
+	}
+	r := newRun(m, args, rng)
+	for step := range stepsPerRun {
+		r.step()
+		r.excuseTrimmed()
+		if step%10 == 0 || args.has("ACKED") || args.has("ACKWAIT") { // it is expensive, but a key may be revived only briefly
+			r.checkLatest()
 		}
-		m := newMachine(t, table, seed)
-		m.transcript = []string{fmt.Sprint("-seed ", seed, " -seeds 1")}
-		if args.reordersKeys() {
-			checkRejected(m, args)
-			continue
-		}
-		r := newRun(m, args, rng)
-		for step := range stepsPerRun {
-			r.step()
-			r.excuseTrimmed()
-			if step%10 == 0 || args.has("ACKED") || args.has("ACKWAIT") { // it is expensive, but a key may be revived only briefly
-				r.checkLatest()
-			}
-		}
-		r.heal()
-		r.checkRequests()
-		r.checkReaders()
-		r.checkProgress()
-		if err := r.State().Check(); err != nil {
-			r.fail("%v", err)
-		}
+	}
+	r.heal()
+	r.checkRequests()
+	r.checkReaders()
+	r.checkProgress()
+	if err := r.State().Check(); err != nil {
+		r.fail("%v", err)
 	}
 }
 

@@ -25,9 +25,7 @@ func TestWorkflowsAgreeWithModelBesideEachSetting(t *testing.T) {
 	for name, base := range bases {
 		for _, o := range queueopts.All.Where(func(o *queueopts.Option) bool { return o != queueopts.PerShard }) {
 			t.Run(name+"/"+o.Token, func(t *testing.T) {
-				for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
-					simulateWorkflows(t, append(slices.Clip(base), o.Token, "HISTORY"), seed)
-				}
+				eachSeed(t, append(slices.Clip(base), o.Token, "HISTORY"), simulateWorkflows)
 			})
 		}
 	}
