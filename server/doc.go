@@ -1,18 +1,5 @@
-// Package server assembles a node from a configuration. The millrace binary, the integration tests and programs that embed Millrace
-// use it.
+// Package server opens a complete node: that of package assembly, with the HTTP server and with support for buckets. The millrace
+// binary and programs that embed Millrace use it. A test that needs neither imports assembly, which links far less.
 //
-// A Node consists of a few components, each with its own data and locks. Most are subpackages: disk, partitions, membership, backups.
-// Start reading at open.go, which wires the components together, and then run.go and serve.go. Package collector reports
-// the node's status.
-//
-// Invariants:
-//
-//  1. Components are opened bottom-up and closed in reverse. Every ordering that matters has a comment.
-//  2. All goroutines are started in Node.Run, which waits for them.
-//  3. A node binds all its addresses while it is opened, so a node that cannot bind one has not contacted other nodes. The ready
-//     callback runs when the partitions have leaders and have applied all previously acknowledged writes, and the listener accepts. A
-//     client that connects earlier waits for a second, and then gets an error that states what the node is waiting for (acceptor.go).
-//  4. A failed write or sync of the log makes Run return that error. No later write is acknowledged.
-//
-// Imported by cmd/millrace, messaging/millracetest and examples/shop.
+// Imported by cmd/millrace and examples/shop.
 package server

@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/backup"
 	"github.com/millrace-io/millrace/server/backup/store"
+	"github.com/millrace-io/millrace/server/backup/store/bucket"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -74,7 +75,7 @@ func destinationAt(ctx context.Context, to string) (*destination, error) {
 	case "-":
 		return new(destination), nil
 	}
-	in, name, err := store.At(to)
+	in, name, err := store.At(to, bucket.Open)
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +194,7 @@ func openFile(cmd *cobra.Command, path string) (from io.ReadCloser, err error) {
 	case path == "-":
 		from = io.NopCloser(cmd.InOrStdin())
 	case store.InBucket(path):
-		in, name, failed := store.At(path)
+		in, name, failed := store.At(path, bucket.Open)
 		if failed != nil {
 			return nil, failed
 		}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -19,9 +19,9 @@ func TestSyncClockNeedsConfirmation(t *testing.T) {
 	var ahead atomic.Int64
 	c := config.Default()
 	c.Dir, c.Addr, c.HTTPAddr, c.LogSegmentBytes = "/data", "127.0.0.1:0", "", 256<<10
-	o := server.Outside{FS: vfs.NewMem(), Wall: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }}
+	o := assembly.Outside{FS: vfs.NewMem(), Wall: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }}
 	node := inprocess.Start(t, inprocess.Open(func(ctx context.Context) (inprocess.Node, error) {
-		return server.OpenOn(ctx, o, c, slog.New(slog.DiscardHandler))
+		return assembly.Open(ctx, o, c, slog.New(slog.DiscardHandler))
 	})).AwaitReady(t)
 	ahead.Store(int64(72 * time.Hour))
 	for _, step := range []struct {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 )
 
 func newConfigShow() *cobra.Command {
@@ -24,13 +24,13 @@ func newConfigShow() *cobra.Command {
 		Args:    noArgs,
 	}
 	show := newFlagGroup("Output")
-	output := addOutput(cmd, show.Flags, server.Settings{})
+	output := addOutput(cmd, show.Flags, assembly.Settings{})
 	return clusterCommand(cmd, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {
 		text, err := callBytes(c, "settings")
 		if err != nil {
 			return err
 		}
-		var s server.Settings
+		var s assembly.Settings
 		if err := json.Unmarshal(text, &s); err != nil {
 			return fmt.Errorf("parse the reply: %w", err)
 		}
@@ -52,7 +52,7 @@ func newConfigReset() *cobra.Command {
 }
 
 // settingsTable returns a table with a row for each setting.
-func settingsTable(s *server.Settings) string {
+func settingsTable(s *assembly.Settings) string {
 	var b strings.Builder // writing to it never fails
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "SETTING\tVALUE\tSOURCE\tOVERRIDES")

@@ -20,7 +20,9 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/messaging/millracetest"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 func TestClusterCommandsOverTLS(t *testing.T) {
@@ -121,7 +123,7 @@ func startInProcess(t *testing.T, c *config.Config) *inprocess.Process {
 	t.Helper()
 	c.LogSegmentBytes = 1 << 20
 	return inprocess.Start(t, func(ctx context.Context, ready func(string)) error {
-		return server.Run(ctx, c, slog.New(slog.NewTextHandler(t.Output(), nil)), ready)
+		return assembly.Run(ctx, server.Outside(vfs.OS()), c, slog.New(slog.NewTextHandler(t.Output(), nil)), ready)
 	}).AwaitReady(t)
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/millrace-io/millrace/internal/nearest"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -44,16 +44,16 @@ func exitCode(err error) int {
 	if outcome, ok := errors.AsType[outcomeError](err); ok {
 		return outcome.exitCode()
 	}
-	switch server.EndingOf(err) {
-	case server.Removed:
+	switch assembly.EndingOf(err) {
+	case assembly.Removed:
 		return exitRemoved
-	case server.Refused:
+	case assembly.Refused:
 		return exitRefused
-	case server.AddressTaken:
+	case assembly.AddressTaken:
 		return exitAddress
-	case server.DiskStalled:
+	case assembly.DiskStalled:
 		return exitStalled
-	case server.Damaged:
+	case assembly.Damaged:
 		return exitDamaged
 	}
 	return exitFailed

@@ -1,5 +1,3 @@
-//go:build !nohttp
-
 package main
 
 import (
@@ -26,8 +24,10 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/backup"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // Every reader of typed or saved text gives the clean result, or an error that names the cause. The
@@ -153,7 +153,7 @@ func newInputs(t *testing.T) *inputs {
 	c.TLSCert, c.TLSKey = in.authority.Path("node.pem"), in.authority.Path("node.key")
 	c.TLSCA = c.TLSCert
 	inprocess.Start(t, func(ctx context.Context, ready func(string)) error {
-		return server.Run(ctx, c, slog.New(slog.DiscardHandler), ready)
+		return assembly.Run(ctx, server.Outside(vfs.OS()), c, slog.New(slog.DiscardHandler), ready)
 	}).AwaitReady(t)
 	socket, err := net.Dial("tcp", c.Addr)
 	must.OK(t, err)

@@ -9,9 +9,11 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/memory"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 func main() {
@@ -27,5 +29,5 @@ func serveDedicated(ctx context.Context, c *config.Config, logger *slog.Logger, 
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	pacing.Go(func() { memory.Pace(ctx) })
-	return server.Run(ctx, c, logger, ready)
+	return assembly.Run(ctx, server.Outside(vfs.OS()), c, logger, ready)
 }

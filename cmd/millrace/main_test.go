@@ -14,8 +14,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/millrace-io/millrace/internal/release"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -80,7 +80,7 @@ func TestCommandLine(t *testing.T) {
 		{name: "redis.conf alone", args: "none.conf --port 7000", code: 64, stderr: "millrace: read settings: open none.conf"},
 		{name: "forgotten command starts no node", args: "--dir x", code: 64, stderr: "millrace: unknown flag: --dir"},
 		{name: "mistake as Redis", args: "redis-server --requirepass", code: 64, stderr: "millrace: --requirepass: has no value\n"},
-		{name: "version as Redis", args: "redis-server --version", stdout: "millrace " + server.Version + " ("},
+		{name: "version as Redis", args: "redis-server --version", stdout: "millrace " + release.Version + " ("},
 		{name: "help as Redis", args: "redis-server --help", stdout: "millrace redis-server [redis.conf]"},
 		{name: "flag without a value", args: "serve --fsync", code: 64, stderr: "millrace: flag needs an argument: --fsync\n"},
 		{name: "unknown command", args: "sevre", code: 64, stderr: `millrace: unknown command "sevre": did you mean serve? (millrace --help lists the commands)` + "\n"},
@@ -96,15 +96,15 @@ func TestCommandLine(t *testing.T) {
 		{name: "log dump", args: "log dump --dir x", stdout: fmt.Sprintf("dumped x -1 0 %d\n", uint64(math.MaxUint64))},
 		{name: "log dump of a part", args: "log dump --dir x --group 1 --from 5 --to 7", stdout: "dumped x 1 5 7\n"},
 		{name: "config sample", args: "config sample", stdout: "\n#fsync: always\n"},
-		{name: "version", args: "version", stdout: "millrace " + server.Version + " ("},
-		{name: "version as JSON", args: "version --output json", stdout: `"version": "` + server.Version + `",`},
+		{name: "version", args: "version", stdout: "millrace " + release.Version + " ("},
+		{name: "version as JSON", args: "version --output json", stdout: `"version": "` + release.Version + `",`},
 		{name: "findings as JSON", args: "check --dir x --output json", err: failure, code: 1, stdout: "{\n  \"node\": \"in x\",\n", stderr: "millrace: listen"},
 		{name: "backup that is not there", args: "check monday.backup --output json", code: 1, stderr: "millrace: open monday.backup: no such file"},
 		{name: "backup to nowhere", args: "backup", code: 64, stderr: "millrace: --to is required"},
 		{name: "backup to a file that is there", args: "backup --to main.go", code: 1, stderr: "millrace: main.go already exists"},
 		{name: "unknown form of output", args: "version --output yaml", code: 64, stderr: `must be one of text, json` + "\n"},
 		{name: "help lists the names in JSON", args: "check --help", stdout: "\n  snapshots.members: id, voter\n"},
-		{name: "version as a flag", args: "--version", stdout: "millrace " + server.Version + " ("},
+		{name: "version as a flag", args: "--version", stdout: "millrace " + release.Version + " ("},
 		{name: "help lists the names for a file", args: "check --help", stdout: "\n\nFields for a backup file:\n  moment, version, "},
 		{name: "completion is among the commands", args: "--help", stdout: "\n  completion "},
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/internal/release"
 )
 
 // newMan returns the hidden command that generates man pages for the OS packages.
@@ -50,7 +50,7 @@ func manName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandP
 // manPage renders the help of a command in the format of man(7).
 func manPage(cmd *cobra.Command) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, ".TH %s 1 \"\" \"Millrace %s\" Millrace\n.SH NAME\n%s \\- %s\n", strings.ToUpper(manName(cmd)), server.Version, roff(manName(cmd)), roff(cmd.Short))
+	fmt.Fprintf(&b, ".TH %s 1 \"\" \"Millrace %s\" Millrace\n.SH NAME\n%s \\- %s\n", strings.ToUpper(manName(cmd)), release.Version, roff(manName(cmd)), roff(cmd.Short))
 	below, use := manCommands(cmd), cmd.UseLine()
 	if len(below) > 0 {
 		use = cmd.CommandPath() + " command"

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/replication/raftstore"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/cluster"
 )
 
@@ -33,7 +33,7 @@ func exitNames(t *testing.T) (lines []string) {
 		{"a refusal by the cluster", "serve", cluster.ErrCopied},
 		{"the removal from the cluster", "serve", cluster.ErrRemoved},
 		{"a start on a damaged folder", "serve", raftstore.ErrNoBaseSnapshot},
-		{"a stop with a stalled disk", "serve", server.ErrDiskStalled},
+		{"a stop with a stalled disk", "serve", assembly.ErrDiskStalled},
 		{"any other error", "serve", errors.New("the disk is gone")},
 	} {
 		add(end.why, run(strings.Fields(end.args), fakes(end.err), io.Discard, io.Discard))

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -43,7 +43,7 @@ func newRecover() *cobra.Command {
 		}
 		defer untilInterrupt(cmd)()
 		stderr := cmd.ErrOrStderr()
-		made, err := server.Recover(cmd.Context(), server.Outside{}, c, from, to, c.NewLogger(stderr, isTerminal(stderr)))
+		made, err := assembly.Recover(cmd.Context(), assembly.Outside{}, c, from, to, c.NewLogger(stderr, isTerminal(stderr)))
 		if err != nil {
 			return err
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/millrace-io/millrace/server/backup/archive"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/backup/store"
+	"github.com/millrace-io/millrace/server/backup/store/bucket"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -31,12 +32,12 @@ func archiveFlags(more ...string) []config.FlagGroup {
 // placeAt returns the backup location at address, with the configured decryption keys.
 func placeAt(address string, c *config.Config) (archive.Location, error) {
 	keys, err := backup.ReadKeys(c.BackupKeyFile)
-	return archive.Location{Address: address, Keys: keys, Options: store.Options{FS: vfs.OS(), Writer: strings.ToLower(rand.Text()[:8])}}, err
+	return archive.Location{Address: address, Keys: keys, Options: store.Options{FS: vfs.OS(), Buckets: bucket.Open, Writer: strings.ToLower(rand.Text()[:8])}}, err
 }
 
 // isLocation reports whether an address refers to a directory, local or in a bucket, rather than a file.
 func isLocation(ctx context.Context, address string) bool {
-	in, name, err := store.At(address)
+	in, name, err := store.At(address, bucket.Open)
 	if err != nil || address == "-" || name == "" || !store.InBucket(address) {
 		return err == nil && name == ""
 	}

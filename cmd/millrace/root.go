@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/redact"
+	"github.com/millrace-io/millrace/internal/release"
 	"github.com/millrace-io/millrace/internal/spool"
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/backup/offline"
 )
 
@@ -60,7 +60,7 @@ func newRoot(set commandSet) *cobra.Command {
 		Args:          noArgs,
 		RunE:          showHelp,
 	}
-	root.Version = server.Version
+	root.Version = release.Version
 	root.SetVersionTemplate(thisBuild().String())
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err)} })
 	section := func(title string, commands ...*cobra.Command) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/spool"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/supervisor"
 )
@@ -58,7 +58,7 @@ func serveLogged(cmd *cobra.Command, load func() (*config.Config, error), profil
 		ctx := supervisor.WithPreview(cmd.Context(), previewRestart(path, load))
 		err = runNode(ctx, c, logger, profiles, serve)
 	}
-	if server.EndingOf(err) == server.Restarts {
+	if assembly.EndingOf(err) == assembly.Restarts {
 		logger.Info("restarting")
 		err = reexec(path)
 	}

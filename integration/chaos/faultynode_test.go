@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -75,7 +76,9 @@ func runFaulty(flags *pflag.FlagSet) error {
 	before := goleak.IgnoreCurrent()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	n, err := server.OpenOn(ctx, server.Outside{FS: vfs.WithFaults(vfs.OS(), state.hook), Wall: state.wall}, c, logger)
+	outside := server.Outside(vfs.WithFaults(vfs.OS(), state.hook))
+	outside.Wall = state.wall
+	n, err := assembly.Open(ctx, outside, c, logger)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 // A member's data directory is copied while the member is down, and both copies are started. The second process exits with an
 // explanation, and the cluster keeps running.
 func TestClusterRejectsACopiedDataDir(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further cluster of processes; package server tests the same in one process")
+	suite.Heavy(t, suite.Gate, "a further cluster of processes; package assembly tests the same in one process")
 	t.Parallel()
 	c := node.NewCluster(t)
 	down := c.Follower() // a leader would have to regain leadership after each start

@@ -17,7 +17,7 @@ import (
 // With proxy routing, PUBLISH and PUBSUB on any node count the subscribers of all nodes. With redirect routing they count only local
 // subscribers, as in Redis Cluster. Subscribers of a dead node are not counted.
 func TestSubscribersOfAllNodesAreCounted(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further cluster of processes; package server tests the same in one process")
+	suite.Heavy(t, suite.Gate, "a further cluster of processes; package assembly tests the same in one process")
 	t.Parallel()
 	for _, routing := range []string{"proxy", "redirect"} {
 		t.Run(routing, func(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -204,7 +204,7 @@ func TestSlowNodeProcess(t *testing.T) {
 	c := config.Default()
 	c.Dir, c.Addr, c.HTTPAddr, c.Listener = dir, "127.0.0.1:0", "", config.Listener(listener)
 	logger := slog.New(slog.NewJSONHandler(os.Stderr, nil))
-	node, err := server.OpenFS(vfs.Slow(vfs.OS(), slowBytes), c, logger)
+	node, err := assembly.Open(context.Background(), assembly.Outside{FS: vfs.Slow(vfs.OS(), slowBytes)}, c, logger)
 	if err != nil {
 		t.Fatal(err)
 	}

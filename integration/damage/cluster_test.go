@@ -20,7 +20,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/storage/packs"
@@ -192,7 +192,7 @@ func (o *operator) dropLostInCluster() {
 	o.damaged = false
 }
 
-// restartHalted does what server.Run does for a node whose log has met damage, and follows the
+// restartHalted does what assembly.Run does for a node whose log has met damage, and follows the
 // advice of a start that fails.
 func (o *operator) restartHalted() {
 	for _, n := range o.nodes {
@@ -221,7 +221,7 @@ func (o *operator) recoverCluster() {
 	}
 	s.dir += "-new"
 	s.tune = append(s.tune, func(c *config.Config) { c.Join = "" })
-	o.noteRecovery(must.Get(server.Recover(o.t.Context(), s.outside(), s.config(), dirs, s.dir, s.logger()))(o.t))
+	o.noteRecovery(must.Get(assembly.Recover(o.t.Context(), s.outside(), s.config(), dirs, s.dir, s.logger()))(o.t))
 	must.OK(o.t, s.start())
 	o.nodes = []*site{s}
 }

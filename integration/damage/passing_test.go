@@ -13,7 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -135,8 +135,8 @@ func TestStartOutlastsErrorsThatPassOrFailsWithoutBlamingTheData(t *testing.T) {
 					s.stop()
 					o.begin(lasts)
 					err := s.start()
-					if err != nil && (lasts < time.Hour || server.EndingOf(err) != server.Failed || strings.Contains(err.Error(), "recover")) {
-						t.Errorf("the node exits with ending %d: %v", server.EndingOf(err), err)
+					if err != nil && (lasts < time.Hour || assembly.EndingOf(err) != assembly.Failed || strings.Contains(err.Error(), "recover")) {
+						t.Errorf("the node exits with ending %d: %v", assembly.EndingOf(err), err)
 					}
 					o.begin(0)
 					if err != nil {
@@ -165,7 +165,7 @@ func TestRecoveryLosesNothingToErrorsThatPass(t *testing.T) {
 				}
 				return o.hook(op)
 			}
-			report, failed := server.Recover(t.Context(), s.outside(), s.config(), []string{s.dir}, "/new", s.logger())
+			report, failed := assembly.Recover(t.Context(), s.outside(), s.config(), []string{s.dir}, "/new", s.logger())
 			if failed != nil || len(report.Lost) > 0 || !o.met.Load() {
 				t.Errorf("%v, %v; the outage was met: %t", report, failed, o.met.Load())
 			}

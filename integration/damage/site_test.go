@@ -22,7 +22,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -80,8 +80,8 @@ func (s *site) config() *config.Config {
 	return c
 }
 
-func (s *site) outside() server.Outside {
-	o := server.Outside{FS: s.disk, Listen: s.network.Listen, Dial: s.network.Dial(s.config().ClusterAddr)}
+func (s *site) outside() assembly.Outside {
+	o := assembly.Outside{FS: s.disk, Listen: s.network.Listen, Dial: s.network.Dial(s.config().ClusterAddr)}
 	if s.faults != nil {
 		o.FS = vfs.WithFaults(s.disk, s.faults)
 	}
@@ -98,7 +98,7 @@ func (s *site) outside() server.Outside {
 
 func (s *site) logger() *slog.Logger { return slog.New(slog.NewTextHandler(&s.log, nil)) }
 
-// start returns the error with which the node exits before it is ready. Like server.Run, it obeys ErrStartAgain.
+// start returns the error with which the node exits before it is ready. Like assembly.Run, it obeys ErrStartAgain.
 func (s *site) start() error {
 	for {
 		if err := s.startOnce(); !errors.Is(err, replication.ErrStartAgain) {
@@ -110,7 +110,7 @@ func (s *site) start() error {
 func (s *site) startOnce() error {
 	s.killed.Store(false)
 	p := inprocess.Launch(inprocess.Open(func(ctx context.Context) (inprocess.Node, error) {
-		return server.OpenOn(ctx, s.outside(), s.config(), s.logger())
+		return assembly.Open(ctx, s.outside(), s.config(), s.logger())
 	}))
 	select {
 	case <-p.Done:
@@ -148,8 +148,8 @@ func (s *site) kill() {
 
 func (s *site) wantRecoveryAdvised(cause error) {
 	s.t.Helper()
-	if server.EndingOf(cause) != server.Damaged || !strings.Contains(cause.Error(), "run millrace recover") {
-		s.t.Fatalf("the node exits with ending %d: %v", server.EndingOf(cause), cause)
+	if assembly.EndingOf(cause) != assembly.Damaged || !strings.Contains(cause.Error(), "run millrace recover") {
+		s.t.Fatalf("the node exits with ending %d: %v", assembly.EndingOf(cause), cause)
 	}
 }
 
@@ -158,7 +158,7 @@ func (s *site) recover(cause error) *offline.Recovery {
 	s.t.Helper()
 	s.wantRecoveryAdvised(cause)
 	to := s.dir + "-new"
-	report, err := server.Recover(s.t.Context(), s.outside(), s.config(), []string{s.dir}, to, s.logger())
+	report, err := assembly.Recover(s.t.Context(), s.outside(), s.config(), []string{s.dir}, to, s.logger())
 	must.OK(s.t, err)
 	s.dir = to
 	must.OK(s.t, s.start())

@@ -78,6 +78,9 @@ func TestDataDirsOfReleasesOpen(t *testing.T) {
 		if k.clustered() {
 			suite.Heavy(t, suite.Gate, "waits for four elections; the standalone node has the same commands")
 		}
+		if k.clustered() && !k.split && len(kindsOf(release)) == len(kinds) {
+			markOlder(t, release) // its split cluster has the same formats
+		}
 		dir := t.TempDir()
 		m := newMachine(k, dir, unpack(t, filepath.Join(release, k.name+".tar.zst"), dir))
 		m.table = tableOf(release)
@@ -130,7 +133,7 @@ func tableOf(release string) *commands.Table {
 // each runs a test for each data directory of each release.
 func each(t *testing.T, test func(t *testing.T, release string, k kind)) {
 	t.Helper()
-	suite.Heavy(t, suite.NoRace, "slow with -race; it checks formats, and package server runs the same goroutines")
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks formats, and package assembly runs the same goroutines")
 	t.Parallel()
 	for _, release := range releases(t) {
 		for _, k := range kindsOf(release) {

@@ -17,7 +17,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -44,7 +44,7 @@ func newMachine(k kind, dir string, written time.Time) *machine {
 
 // running is a node that runs the current code.
 type running struct {
-	*server.Node
+	*assembly.Node
 	*inprocess.Process
 }
 
@@ -74,7 +74,7 @@ func (m *machine) launch(t *testing.T, i int) *running {
 	n, outside := new(running), m.outside()
 	logger := slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", i)
 	n.Process = inprocess.Start(t, inprocess.Open(func(ctx context.Context) (_ inprocess.Node, err error) {
-		n.Node, err = server.OpenOn(ctx, outside, c, logger)
+		n.Node, err = assembly.Open(ctx, outside, c, logger)
 		return n.Node, err
 	}))
 	return n
@@ -123,8 +123,8 @@ func freeze(t *testing.T, nodes []*running) string {
 	return digest(t, nodes[0].Addr)
 }
 
-func (m *machine) outside() server.Outside {
-	return server.Outside{
+func (m *machine) outside() assembly.Outside {
+	return assembly.Outside{
 		FS: m.disk, Table: m.table,
 		Wall: func() time.Time { return time.Now().Round(0).Add(m.ahead) },
 		Listen: func(addr string) (net.Listener, error) {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -24,7 +24,7 @@ func TestDataDirsOfReleasesCanBeRecovered(t *testing.T) {
 		old, dir := t.TempDir(), t.TempDir()
 		written := unpack(t, filepath.Join(release, k.name+".tar.zst"), old)
 		unreachable := func(context.Context, string) (net.Conn, error) { return nil, errors.New("unreachable") }
-		_, err := server.Recover(t.Context(), server.Outside{Dial: unreachable}, config.Default(),
+		_, err := assembly.Recover(t.Context(), assembly.Outside{Dial: unreachable}, config.Default(),
 			[]string{filepath.Join(old, k.nodes()[0])}, filepath.Join(dir, kinds[0].nodes()[0]), slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 // Replaying an archive written by a release gives the same replies. The archive's only backup is empty, so all data comes from the
 // log.
 func TestArchivesOfReleasesAreReplayed(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it checks formats, and package server runs the same goroutines")
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks formats, and package assembly runs the same goroutines")
 	t.Parallel()
 	versions, err := filepath.Glob("testdata/archives/*")
 	if err != nil || len(versions) == 0 {

@@ -29,7 +29,7 @@ func ProgramOf(t testing.TB, commit string) string {
 		return program
 	}
 	partial := fmt.Sprint(program, ".", os.Getpid())
-	build := exec.Command("env", "GOFLAGS=", "go", "-C", SourcesOf(t, commit), "build", "-o", partial, "./cmd/millrace")
+	build := exec.Command("env", "GOFLAGS=-trimpath", "go", "-C", SourcesOf(t, commit), "build", "-o", partial, "./cmd/millrace")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build millrace of %s: %v\n%s", commit, err, out)
 	}

@@ -46,7 +46,7 @@ var restrictedImports = map[string][]string{
 	"github.com/hashicorp/raft":               {"replication", "replication/mesh", "replication/raftshim", "replication/raftstore", "replication/rafttest", "storage/storagetest", "bench"},
 	"github.com/KimMachineGun/automemlimit":   {"internal/machine"},
 	"github.com/klauspost/compress":           {"replication/mesh", "server/backup", "server/backup/archive", "server/backup/chain", "storage/packs"},
-	"github.com/minio/minio-go":               {"server/backup/store"},
+	"github.com/minio/minio-go":               {"server/backup/store/bucket"},
 	"github.com/redis/go-redis":               {"bench", "integration/node", "messaging/millrace", "messaging/eventstore", "messaging/bridge/systems", "examples/shop", "internal/redisconn", "internal/testing/goredis", "internal/xqreply", "server/xq", "cmd/millrace", "cmd/millrace/client", "server/migrate/redisimport", "server/web/console", "server/web/api", "server/web"},
 	"github.com/gomodule/redigo":              {}, // only a client under test
 	"google.golang.org/grpc":                  {"server/web/api", "api/millrace/v1", "bench"},

@@ -5,16 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func TestBinaryIsBuiltOnTheLibrariesOfTheDesign(t *testing.T) {
-	t.Chdir(root)
-	sources(t) // reading them invalidates a cached result when they change
-	out, err := exec.Command("go", "list", "-deps", "./cmd/millrace").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	packages := strings.Fields(string(out))
+	packages := dependencies(t, "cmd/millrace")
 	for library, want := range map[string]bool{
 		"github.com/tidwall/redcon":        true,
 		"github.com/redis/go-redis/v9":     true,
@@ -27,4 +24,23 @@ func TestBinaryIsBuiltOnTheLibrariesOfTheDesign(t *testing.T) {
 			t.Errorf("%s is in the binary: %t, want %t", library, got, want)
 		}
 	}
+}
+
+// A test that runs a node would otherwise link these, and be repeated after each change to the console.
+func TestNodesOfTestsLackTheWebAndBuckets(t *testing.T) {
+	for _, dir := range []string{"messaging/millracetest", "server/nodetest"} {
+		packages := dependencies(t, dir)
+		for _, unwanted := range []string{module + "server/web", "google.golang.org/grpc", "github.com/minio/minio-go"} {
+			if i := slices.IndexFunc(packages, func(p string) bool { return strings.HasPrefix(p, unwanted) }); i >= 0 {
+				t.Errorf("%s depends on %s", dir, packages[i])
+			}
+		}
+	}
+}
+
+// dependencies returns the packages that a package of the module is built from.
+func dependencies(t *testing.T, dir string) []string {
+	t.Helper()
+	must.OK(t, suite.TrackSources(module+dir))
+	return strings.Fields(string(must.Get(exec.Command("go", "list", "-deps", module+dir).Output())(t)))
 }

@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -17,6 +18,25 @@ func TestWorkerPackagesHaveTheVersionOfTheServer(t *testing.T) {
 	} {
 		if !strings.Contains(textOf(t, file), want) {
 			t.Errorf("%s must have the line %s", file, strings.TrimSpace(want))
+		}
+	}
+}
+
+// The names of packages and of the image have the version in them.
+func TestPagesNameThisRelease(t *testing.T) {
+	t.Chdir(root)
+	for path, pattern := range map[string]string{
+		"docs/start/install.md":           `millrace[-_](\d[\d.]*\d)`,
+		"deploy/helm/millrace/Chart.yaml": `(?m)^(?:v|appV)ersion: (.*)$`,
+	} {
+		named := regexp.MustCompile(pattern).FindAllStringSubmatch(textOf(t, path), -1)
+		if len(named) < 2 {
+			t.Errorf("%s names a version %d times", path, len(named))
+		}
+		for _, name := range named {
+			if want := strings.TrimSuffix(release.Version, "-dev"); name[1] != want {
+				t.Errorf("%s has version %s, this is %s", path, name[1], want)
+			}
 		}
 	}
 }

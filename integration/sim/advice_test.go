@@ -12,7 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -164,7 +164,7 @@ var advices = []advice{
 			s.end()
 			m := s.members[0]
 			s.tune = func(c *config.Config) { c.Dir = "recovered" }
-			_, err := server.Recover(context.Background(), server.Outside{FS: m.disk}, m.config(), []string{"data"}, "recovered", w.trace.logger("recover"))
+			_, err := assembly.Recover(context.Background(), assembly.Outside{FS: m.disk}, m.config(), []string{"data"}, "recovered", w.trace.logger("recover"))
 			return s, errors.Join(err, s.heal(), s.has("first", "1"))
 		}},
 }

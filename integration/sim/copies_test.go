@@ -8,7 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -87,7 +87,7 @@ func (w *world) startCopies() (found []string, err error) {
 	time.Sleep(10 * time.Second)
 	select {
 	case <-p.Done:
-		if server.EndingOf(p.Err) != server.Refused {
+		if assembly.EndingOf(p.Err) != assembly.Refused {
 			return nil, fmt.Errorf("the node with the last copy ended with %w", p.Err)
 		}
 		return nil, nil

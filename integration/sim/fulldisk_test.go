@@ -162,7 +162,7 @@ func TestFullDiskRejectsOnlyGrowth(t *testing.T) {
 }
 
 func TestTrimFreesAFullDisk(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package assembly")
 	const disk = 64 << 20
 	for _, name := range []string{
 		"standalone stream", "standalone topic", "standalone cold stream", "standalone cold topic",
@@ -210,7 +210,7 @@ func TestTrimFreesAFullDisk(t *testing.T) {
 
 // The other nodes continue without a node whose disk is full, and a trim lets it return.
 func TestTrimFreesTheSmallestDisk(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package assembly")
 	for name, kept := range map[string]int{"nothing": 0, "entries in memory": 6 << 20, "cold entries": 10 << 20} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(w *world) {
@@ -257,7 +257,7 @@ func (w *world) addsSlowly(bytes int) func() error {
 }
 
 func TestSmallDiskHoldsDataWithDefaultSettings(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package assembly")
 	inCluster(t, func(w *world) {
 		w.makeStandalone()
 		w.parts, w.snapshotBytes, w.segmentBytes = 1, config.Default().SnapshotLogBytes, config.Default().LogSegmentBytes
@@ -268,7 +268,7 @@ func TestSmallDiskHoldsDataWithDefaultSettings(t *testing.T) {
 }
 
 func TestDisablingTheArchiveFreesAFullDisk(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package assembly")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		w.limitDisks(32 << 20)
@@ -316,7 +316,7 @@ func TestDemotionNeedsDiskSpaceForAllPartitions(t *testing.T) {
 }
 
 func TestFullDiskKeepsUnarchivedLog(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package assembly")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		w.limitDisks(32 << 20)
@@ -339,7 +339,7 @@ func TestFullDiskKeepsUnarchivedLog(t *testing.T) {
 
 // The trimmed streams share all their packs with other streams, whose entries must be copied first.
 func TestTrimFreesSharedPacksOnAFullDisk(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package assembly")
 	const disk, streams = 64 << 20, 150
 	for name, every := range map[string]int{"standalone third": 3, "standalone fifth": 5, "cluster third": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -377,7 +377,7 @@ func TestTrimFreesSharedPacksOnAFullDisk(t *testing.T) {
 }
 
 func TestFullDiskAdvisesAcknowledgingPendingEntries(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package assembly")
 	const entries, groups = 5000, 40
 	inCluster(t, func(w *world) {
 		w.makeStandalone()

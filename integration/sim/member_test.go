@@ -16,7 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/rafttest"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -84,7 +84,7 @@ func (m *member) start() {
 		var once sync.Once
 		firstReady := func(addr string) { once.Do(func() { ready(addr) }) }
 		err := main(ctx, firstReady)
-		for errors.As(err, &later) || m.w.restartsOnHalt && errors.Is(err, replication.ErrStartAgain) && ctx.Err() == nil { // retry, as server.Run does
+		for errors.As(err, &later) || m.w.restartsOnHalt && errors.Is(err, replication.ErrStartAgain) && ctx.Err() == nil { // retry, as assembly.Run does
 			err = main(ctx, firstReady)
 		}
 		m.w.trace.note("node %s%d has ended: %v", m.w.name, m.i, err)
@@ -92,8 +92,8 @@ func (m *member) start() {
 	})
 }
 
-func (p *process) open(ctx context.Context, c *config.Config) (*server.Node, error) {
-	return server.OpenOn(ctx, server.Outside{
+func (p *process) open(ctx context.Context, c *config.Config) (*assembly.Node, error) {
+	return assembly.Open(ctx, assembly.Outside{
 		FS: vfs.WithFaults(p.disk, p.disturb), Backups: p.backups(), Listen: p.listen, Dial: p.dial, Wall: p.m.wall, Table: p.m.table, CompareEvery: p.m.w.compareEvery,
 		Intercept: p.interceptor(),
 	}, c, p.m.w.trace.logger(fmt.Sprint(p.m.w.name, p.m.i)))

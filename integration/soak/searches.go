@@ -105,7 +105,7 @@ func searches() ([]search, error) {
 		{"stalls and broken links", []test{{pkgDir: "replication", run: "^TestDisksStallAndLinksBreak$", args: "-stall-seed=% -stall-seeds=300"}}},
 		{"leaders die when nodes are back", []test{{pkgDir: "replication", run: "^TestLeaderDiesWhenANodeIsJustBack$", args: "-return-seed=% -return-seeds=1000"}}},
 		{"differential", []test{{pkgDir: "integration/differential", run: "^(TestDifferential|TestCollectionsAfterRestart)$", args: "-seed=% -loops=-1 -differential-commands=20000"}}},
-		{"blocked clients", []test{{pkgDir: "server", run: "^TestScenesOfBlockedClients", args: "-scene-seed=% -scenes=1000"}}},
+		{"blocked clients", []test{{pkgDir: "server/assembly", run: "^TestScenesOfBlockedClients", args: "-scene-seed=% -scenes=1000"}}},
 		{"import", []test{{pkgDir: "integration/migrate", run: "^TestImportDifferential$", args: "-seed=% -import-commands=20000"}}},
 		{"kill -9", []test{{pkgDir: "integration/crash", run: "^TestKill", args: "-seed=% -loops=-1 -cycles=5"}}},
 		{"WATCH, SCAN, caches", []test{{pkgDir: "integration/standalone", run: "^(TestWatch|TestScanWhile|TestCachesAreNeverStale|Test.*AcrossLoops)", args: "-seed=% -loops=-1"}}},
@@ -120,7 +120,7 @@ func searches() ([]search, error) {
 		{"crashes of the storage", []test{
 			{pkgDir: "storage/log", run: "Crash|PowerLoss", args: "-seed=%"},
 			{pkgDir: "storage/snapshot", run: "Crash", args: "-seed=%"},
-			{pkgDir: "server", run: "PowerLoss|Kill|FailedLog", args: "-seed=%"},
+			{pkgDir: "server/assembly", run: "PowerLoss|Kill|FailedLog", args: "-seed=%"},
 		}},
 		{"properties", properties},
 		{"fuzzing", targets},

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -92,10 +92,10 @@ func (s *Server) start() {
 		c.Partitions, c.AutoPartitions = s.partitions, false
 	}
 	sleeping := func() time.Duration { return time.Duration(s.slept.Load()) }
-	outside := server.Outside{FS: fs, Wall: func() time.Time { return time.Now().Add(sleeping()) }, Suspended: sleeping}
+	outside := assembly.Outside{FS: fs, Wall: func() time.Time { return time.Now().Add(sleeping()) }, Suspended: sleeping}
 
 	s.process = inprocess.Launch(inprocess.Open(func(ctx context.Context) (inprocess.Node, error) {
-		return server.OpenOn(ctx, outside, c, slog.New(slog.DiscardHandler))
+		return assembly.Open(ctx, outside, c, slog.New(slog.DiscardHandler))
 	}))
 	s.Addr = s.process.AwaitReady(s.t).Addr
 }

@@ -31,5 +31,5 @@
 //
 //	0xE4  names of packs, 32 bytes each
 //
-// The package does not interpret the sections and reads no clock. Imported by server.
+// The package does not interpret the sections and reads no clock. Imported by server/assembly.
 package backup

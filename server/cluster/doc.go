@@ -79,5 +79,5 @@
 //
 // The bits of a client ID from bit 38 up hold the node's number in joining order, minus one.
 //
-// Imported by server, server/cluster/membership, server/backup/offline and server/partitions/reshard.
+// Imported by server/assembly, server/cluster/membership, server/backup/offline and server/partitions/reshard.
 package cluster

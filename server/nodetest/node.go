@@ -13,7 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -28,15 +28,16 @@ type Node struct {
 // Start starts a node, and waits until it is ready.
 func Start(t testing.TB, disk vfs.FS, change ...func(*config.Config)) *Node {
 	t.Helper()
-	return startOn(t, server.Outside{FS: disk}, servertest.Config(change...))
+	return StartOn(t, assembly.Outside{FS: disk}, change...)
 }
 
-func startOn(t testing.TB, o server.Outside, c *config.Config) *Node {
+// StartOn is like Start in another environment, such as server.Outside for a node with a console.
+func StartOn(t testing.TB, o assembly.Outside, change ...func(*config.Config)) *Node {
 	t.Helper()
-	log := new(servertest.Log)
+	c, log := servertest.Config(change...), new(servertest.Log)
 	log.PrintOnFailure(t)
 	main := inprocess.Open(func(ctx context.Context) (inprocess.Node, error) {
-		return server.OpenOn(ctx, o, c, slog.New(slog.NewTextHandler(log, nil)))
+		return assembly.Open(ctx, o, c, slog.New(slog.NewTextHandler(log, nil)))
 	})
 	return &Node{inprocess.Start(t, main).AwaitReady(t), log}
 }
@@ -44,8 +45,8 @@ func startOn(t testing.TB, o server.Outside, c *config.Config) *Node {
 // StartVersion starts a standalone node in a bubble, and connects to it. A nil table means the current version.
 func StartVersion(t *testing.T, disk vfs.FS, table *commands.Table, partitions int) (*Node, *servertest.Client) {
 	network := meshtest.New()
-	settings := servertest.Config(servertest.InPartitions(partitions), servertest.InBubble)
-	n := startOn(t, server.Outside{FS: disk, Table: table, Listen: network.Listen}, settings)
+	o := assembly.Outside{FS: disk, Table: table, Listen: network.Listen}
+	n := StartOn(t, o, servertest.InPartitions(partitions), servertest.InBubble)
 	conn, err := network.Dial("client:1")(t.Context(), n.Addr)
 	must.OK(t, err)
 	t.Cleanup(func() { conn.Close() })

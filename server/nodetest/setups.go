@@ -9,7 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -17,6 +17,12 @@ import (
 
 // ThreeNodes starts a cluster of three nodes, and waits until all are voters. It returns the nodes and their disks.
 func ThreeNodes(t *testing.T, settings ...func(*config.Config)) (nodes []*Node, disks []*vfs.Mem) {
+	t.Helper()
+	return ThreeNodesOn(t, assembly.Outside{}, settings...)
+}
+
+// ThreeNodesOn is like ThreeNodes in another environment. Each node gets its own disk.
+func ThreeNodesOn(t *testing.T, o assembly.Outside, settings ...func(*config.Config)) (nodes []*Node, disks []*vfs.Mem) {
 	t.Helper()
 	first := ports.Reserve(t)
 	for i := range 3 {
@@ -28,7 +34,8 @@ func ThreeNodes(t *testing.T, settings ...func(*config.Config)) (nodes []*Node, 
 				c.Join = first
 			}
 		}
-		nodes = append(nodes, Start(t, disks[i], append(settings, servertest.Clustered, member)...))
+		o.FS = disks[i]
+		nodes = append(nodes, StartOn(t, o, append(settings, servertest.Clustered, member)...))
 	}
 	for _, n := range nodes {
 		c := Dial(t, n)
@@ -43,7 +50,7 @@ func ThreeNodes(t *testing.T, settings ...func(*config.Config)) (nodes []*Node, 
 // UpgradedFrom starts a cluster of one node on the directory of a version with an older feature level.
 func UpgradedFrom(t *testing.T, level uint32) *Node {
 	disk, three := vfs.NewMem(), servertest.InPartitions(3)
-	older := startOn(t, server.Outside{FS: disk, Table: commandstest.TableAt(level)}, servertest.Config(three))
+	older := StartOn(t, assembly.Outside{FS: disk, Table: commandstest.TableAt(level)}, three)
 	Dial(t, older).Must(t, "XADD a * f v")
 	must.OK(t, older.Stop(t))
 	return Start(t, disk, servertest.Clustered, three)

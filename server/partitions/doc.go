@@ -41,6 +41,6 @@
 // (archived.go). The partitions of a standby apply the archived log instead of running Raft (follow.go). A promotion or a demotion
 // switches between the two modes (switch.go).
 //
-// Imported by server, server/backup/archiver, server/backup/online and server/cluster/membership. Its goroutines are started by Set.Run, Layout.Update and
+// Imported by server/assembly, server/backup/archiver, server/backup/online and server/cluster/membership. Its goroutines are started by Set.Run, Layout.Update and
 // Snapshotter.Run, whose callers wait for them.
 package partitions

@@ -20,7 +20,6 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web"
-	"github.com/millrace-io/millrace/server/web/api"
 )
 
 // fake is a node with canned replies.
@@ -50,7 +49,7 @@ func (f *fake) May(string, string, [][]byte) bool         { return true }
 func (f *fake) Free(bytes int)                            { atomic.AddInt64(&f.reserved, -int64(bytes)) }
 func (f *fake) MaxRequestSize() int                       { return cmp.Or(f.maxRequest, 10_000) }
 func (f *fake) CallRate() int                             { return f.rate }
-func (f *fake) Tokens() api.TokenSettings                 { return api.TokenSettings{} }
+func (f *fake) Tokens() (keys [2]string, user string)     { return keys, "" }
 func (f *fake) MayReadAs(string, string) bool             { return true }
 func (f *fake) IsOrigin(name string) bool                 { return name == f.origin }
 func (f *fake) Track(func(string)) (func(string), func()) { return func(string) {}, func() {} }

@@ -9,7 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// Main runs a node until ctx ends, as server.Run does.
+// Main runs a node until ctx ends, as assembly.Run does.
 type Main func(ctx context.Context, ready func(addr string)) error
 
 // Node is an open server.Node.

@@ -18,5 +18,5 @@
 //     file's last sample was taken. A cluster that has had a lease begins no new chain, unless an operator requests that, or changes
 //     backup-to while the lease is valid.
 //
-// Imported by server and server/backup/online. Its goroutines are started by Run, which waits for them.
+// Imported by server/assembly and server/backup/online. Its goroutines are started by Run, which waits for them.
 package archiver

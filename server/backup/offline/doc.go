@@ -7,5 +7,5 @@
 //  1. Existing directories and backups are never modified.
 //  2. A new directory appears atomically: complete and under its final name, or not at all (new_dir.go).
 //
-// Imported by server, which exposes it to other programs.
+// Imported by server/assembly and cmd/millrace.
 package offline

@@ -14,5 +14,5 @@
 //  4. An extra backup, which the log archive requests, never replaces a scheduled one. It is removed once it is older than all
 //     retained backups.
 //
-// The package knows neither the state nor the format of the file. Imported by server.
+// The package knows neither the state nor the format of the file. Imported by server/assembly.
 package schedule

@@ -37,6 +37,6 @@
 //
 // A node that has always been a primary has no such file.
 //
-// Imported by server/backup/archiver and server/backup/online, for the role, and by server, which calls Run. Only Run's goroutine changes the
+// Imported by server/backup/archiver and server/backup/online, for the role, and by server/assembly, which calls Run. Only Run's goroutine changes the
 // partitions.
 package standby

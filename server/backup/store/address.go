@@ -32,9 +32,9 @@ func Split(address string) (location, name string) {
 }
 
 // At splits a file address as Split does, and returns the opened store and the file name.
-func At(address string) (in Store, name string, err error) {
+func At(address string, buckets OpenBucket) (in Store, name string, err error) {
 	location, name := Split(address)
 	// A unique writer ID per call ensures that cleanup never removes another writer's temporary file.
-	in, err = Open(location, Options{FS: vfs.OS(), Writer: strings.ToLower(rand.Text()[:8])})
+	in, err = Open(location, Options{FS: vfs.OS(), Buckets: buckets, Writer: strings.ToLower(rand.Text()[:8])})
 	return in, name, err
 }

@@ -38,10 +38,14 @@ type File struct {
 	Written time.Time // zero if unknown
 }
 
+// OpenBucket is the type of bucket.Open.
+type OpenBucket func(location string, o Options) (Store, error)
+
 // Options configure a Store.
 type Options struct {
-	FS     vfs.FS // file system of a directory store
-	Writer string // identifies this writer among all that share the directory
+	FS      vfs.FS     // file system of a directory store
+	Buckets OpenBucket // required for the address of a bucket
+	Writer  string     // identifies this writer among all that share the directory
 	// Below names the subdirectory of the location that holds the files. The first write creates it, but never the location itself.
 	Below string
 	// Strict requires atomic create-if-absent, for writers that elect a winner by racing to create the same file. Write fails on a
@@ -53,7 +57,10 @@ type Options struct {
 // the store fails if it makes no progress for a minute.
 func Open(location string, o Options) (Store, error) {
 	if InBucket(location) {
-		b, err := openBucket(location, o)
+		if o.Buckets == nil {
+			return nil, errors.New("this program does not support buckets: use a directory")
+		}
+		b, err := o.Buckets(location, o)
 		if err != nil {
 			return nil, err
 		}

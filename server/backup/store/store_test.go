@@ -1,5 +1,3 @@
-//go:build !nos3
-
 package store_test
 
 import (
@@ -23,6 +21,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/backup/store"
+	"github.com/millrace-io/millrace/server/backup/store/bucket"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -52,7 +51,7 @@ func (s *s3) fails(fault func(http.ResponseWriter, *http.Request) bool) { s.faul
 
 func open(t *testing.T, location string, on vfs.FS) store.Store {
 	t.Helper()
-	s, err := store.Open(location, store.Options{FS: on, Writer: "a"})
+	s, err := store.Open(location, store.Options{FS: on, Buckets: bucket.Open, Writer: "a"})
 	must.OK(t, err)
 	return s
 }
@@ -248,7 +247,7 @@ func TestNothingBeginsForAStoreThatRefuses(t *testing.T) {
 
 func TestInterruptLeavesNoFile(t *testing.T) {
 	dir, why := t.TempDir(), errors.New("interrupted")
-	in, name, err := store.At(filepath.Join(dir, "a"))
+	in, name, err := store.At(filepath.Join(dir, "a"), bucket.Open)
 	must.OK(t, err)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	_, err = store.Save(ctx, in, name, func(w io.Writer) error {
@@ -271,7 +270,7 @@ func TestAddresses(t *testing.T) {
 		"directory": "", "directory/": "", "none/": "", ".": "", "a": "a", "directory/a": "a", "./a": "a",
 		"s3://b": "", "s3://b/": "", "s3://b/a": "a", "s3://b/directory/": "", "s3://b/directory/a?region=x": "a",
 	} {
-		if _, name, err := store.At(address); err != nil || name != want {
+		if _, name, err := store.At(address, bucket.Open); err != nil || name != want {
 			t.Errorf("%s: %q, want %q, %v", address, name, want, err)
 		}
 	}

@@ -1,5 +1,3 @@
-//go:build !nos3
-
 package store_test
 
 import (
@@ -15,12 +13,13 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/backup/store"
+	"github.com/millrace-io/millrace/server/backup/store/bucket"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 func strict(t *testing.T, location, writer string) store.Store {
 	t.Helper()
-	s, err := store.Open(location, store.Options{FS: vfs.OS(), Writer: writer, Below: "log", Strict: true})
+	s, err := store.Open(location, store.Options{FS: vfs.OS(), Buckets: bucket.Open, Writer: writer, Below: "log", Strict: true})
 	must.OK(t, err)
 	return s
 }

@@ -16,7 +16,8 @@ const (
 	cleanupGrace = 5 * time.Second
 )
 
-var errStalled = fmt.Errorf("timed out: no data transferred to or from the store for %v", stalledAfter)
+// ErrStalled is returned by a call that has made no progress for a minute.
+var ErrStalled = fmt.Errorf("timed out: no data transferred to or from the store for %v", stalledAfter)
 
 // timeoutStore aborts calls when the underlying store stalls or the context is done.
 type timeoutStore struct{ Store }
@@ -81,10 +82,10 @@ func await[T any](ctx context.Context, call func() (T, error)) (T, error) {
 	return r.value, explainStall(ctx, r.err)
 }
 
-// explainStall adds errStalled to an error that was caused by a stalled store.
+// explainStall adds ErrStalled to an error that was caused by a stalled store.
 func explainStall(ctx context.Context, err error) error {
-	if err != nil && !errors.Is(err, errStalled) && errors.Is(context.Cause(ctx), errStalled) {
-		return fmt.Errorf("%w: %w", errStalled, err)
+	if err != nil && !errors.Is(err, ErrStalled) && errors.Is(context.Cause(ctx), ErrStalled) {
+		return fmt.Errorf("%w: %w", ErrStalled, err)
 	}
 	return err
 }
@@ -101,7 +102,7 @@ type watchdogKey struct{}
 // context.
 func newWatchdog(ctx context.Context) (context.Context, *watchdog) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	w := &watchdog{time.AfterFunc(stalledAfter, func() { cancel(errStalled) }), cancel}
+	w := &watchdog{time.AfterFunc(stalledAfter, func() { cancel(ErrStalled) }), cancel}
 	return context.WithValue(ctx, watchdogKey{}, w), w
 }
 

@@ -1,5 +1,3 @@
-//go:build !nos3
-
 package store
 
 import (
@@ -7,18 +5,15 @@ import (
 	"errors"
 	"io"
 	"net/http"
-
-	"github.com/minio/minio-go/v7"
 )
 
 // copyingTransport sends a copy of each request body. The library retries with the same body while the transport may still be reading
 // it, so without a copy each attempt would get only part of the data.
 type copyingTransport struct{ http.RoundTripper }
 
-func newTransport(plain bool) (http.RoundTripper, error) {
-	t, err := minio.DefaultTransport(!plain)
-	return copyingTransport{t}, err
-}
+// Transport wraps the HTTP transport of a bucket's client. It reports progress to the timeout of Open, and lets Overwrites pause
+// an upload.
+func Transport(t http.RoundTripper) http.RoundTripper { return copyingTransport{t} }
 
 // RoundTrip implements http.RoundTripper.
 func (t copyingTransport) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -8,5 +8,5 @@
 //  3. Each partition is stepped by one log entry, and only if its clock differs. An interrupted Sync can therefore be repeated.
 //  4. No step is proposed during a slot migration, whose target takes its time from the source.
 //
-// Imported by server.
+// Imported by server/assembly.
 package clocks

@@ -5,5 +5,5 @@
 // Each node adds and drops its own replicas to match the meta group (Replicas, in reconcile.go). Splits, merges and rebalancing are in
 // package reshard, which this package runs.
 //
-// Imported by server. Its goroutines are started by Membership.Start, whose caller waits for them.
+// Imported by server/assembly. Its goroutines are started by Membership.Start, whose caller waits for them.
 package membership

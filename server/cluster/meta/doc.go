@@ -47,5 +47,5 @@
 //
 // Numbers of 8 bytes are little endian.
 //
-// The package does no I/O, reads no clock and starts no goroutine. Imported by cluster and server; imports decode and hashslot.
+// The package does no I/O, reads no clock and starts no goroutine. Imported by cluster and server/assembly; imports decode and hashslot.
 package meta

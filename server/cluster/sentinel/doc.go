@@ -19,5 +19,5 @@
 //  4. A Sentinel that is starting, reaches no quorum, or belongs to a standby names no master.
 //  5. The Server has no access to data, and no client can block it or change the choice.
 //
-// Imported by server.
+// Imported by server/assembly.
 package sentinel

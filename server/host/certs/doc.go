@@ -6,5 +6,5 @@
 //  1. Invalid files change nothing: the node keeps its current certificates. They are fatal only at startup.
 //  2. An error names the setting that caused it.
 //
-// Imported by server and server/cluster/membership.
+// Imported by server/assembly and server/cluster/membership.
 package certs

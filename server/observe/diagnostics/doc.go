@@ -3,5 +3,5 @@
 //
 // All methods may be called from any goroutine. Nothing is persisted.
 //
-// Imported by server, server/partitions/disk and server/partitions.
+// Imported by server/assembly, server/partitions/disk and server/partitions.
 package diagnostics

@@ -14,7 +14,7 @@
 //     older than a day is limited to one-hour resolution.
 //  5. Stream and group names are not stored, only their hashes.
 //
-// The package reads no clock. Imported by server. Imports stats and storage/vfs.
+// The package reads no clock. Imported by server/assembly. Imports stats and storage/vfs.
 //
 // # Files
 //

@@ -9,6 +9,6 @@
 //  2. Names are arbitrary bytes chosen by clients. The JSON encoding preserves them
 //     exactly, even if they are not valid UTF-8.
 //
-// The package does no I/O and reads no clock. Imported by collector, server, server/web/console,
+// The package does no I/O and reads no clock. Imported by collector, server/assembly, server/web/console,
 // redisimport and cmd/millrace. Imports display, stats and fitness.
 package overview

@@ -9,5 +9,5 @@
 //     respond in time is omitted.
 //  3. Names are arbitrary bytes chosen by clients. The JSON encoding preserves them exactly.
 //
-// Imported by server.
+// Imported by server/assembly.
 package recorder

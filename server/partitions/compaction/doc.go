@@ -11,5 +11,5 @@
 //  2. Each phase verifies its result instead of trusting its plan. Neither keeps any state, so a
 //     run that fails or is interrupted can be repeated.
 //
-// Imported by server. It starts no goroutines that outlive a call.
+// Imported by server/assembly. It starts no goroutines that outlive a call.
 package compaction

@@ -36,8 +36,8 @@ type Node interface {
 	Free(bytes int)
 	// CallRate returns the maximum number of calls per second for each user and address; 0 means no limit.
 	CallRate() int
-	// Tokens returns the current settings for read tokens.
-	Tokens() TokenSettings
+	// Tokens returns the current keys of read tokens, which are disabled if there are none, and the ACL user that runs their commands.
+	Tokens() (keys [2]string, user string)
 	// MayReadAs reports whether a user exists, is enabled and may read a key.
 	MayReadAs(user, key string) bool
 	// Track starts tracking keys. After each remember(key), it calls changed once, on the next change to that key. changed("") means

@@ -28,13 +28,18 @@ var ErrTokenScope = loopback.Refuse(http.StatusForbidden,
 // errTokenRequestSize bounds the memory that the holder of a token, who may be anyone, can occupy.
 var errTokenRequestSize = status.Error(codes.OutOfRange, fmt.Sprintf("a request with a read token is limited to %d bytes", smallBody))
 
-// TokenSettings configures read tokens. They are disabled if there are no keys.
-type TokenSettings struct {
+// tokenSettings is the result of Node.Tokens.
+type tokenSettings struct {
 	Keys readtoken.Keys
-	User string // the ACL user that runs the commands
+	User string
 }
 
-func (s TokenSettings) enabled() bool { return s.Keys != readtoken.Keys{} }
+func tokenSettingsOf(node Node) tokenSettings {
+	keys, user := node.Tokens()
+	return tokenSettings{keys, user}
+}
+
+func (s tokenSettings) enabled() bool { return s.Keys != readtoken.Keys{} }
 
 // grantKey is the context key for the *readtoken.Grant of a call that has a read token.
 type grantKey struct{}
@@ -47,7 +52,7 @@ func grantOf(ctx context.Context) *readtoken.Grant {
 
 // HasToken reports whether read tokens are enabled and a request has one, valid or not.
 func HasToken(node Node, r *http.Request) bool {
-	return node.Tokens().enabled() && len(tokensOf(node, r)) > 0
+	return tokenSettingsOf(node).enabled() && len(tokensOf(node, r)) > 0
 }
 
 // tokensOf returns the read tokens in the header and the query of a request.
@@ -68,7 +73,7 @@ func tokensOf(node Node, r *http.Request) []string {
 func bearerTokens(node Node, headers []string) (tokens []string) {
 	for _, header := range headers {
 		scheme, token, _ := strings.Cut(header, " ")
-		if strings.EqualFold(scheme, "Bearer") && node.Tokens().enabled() {
+		if strings.EqualFold(scheme, "Bearer") && tokenSettingsOf(node).enabled() {
 			tokens = append(tokens, strings.TrimSpace(token))
 		}
 	}
@@ -80,7 +85,7 @@ func unauthenticated(reason string) error { return loopback.Refuse(http.StatusUn
 // verifyToken returns the context and the login for a call that has tokens. method is the call's
 // full gRPC name.
 func (a *API) verifyToken(ctx context.Context, tokens []string, method string) (context.Context, *loopback.Login, error) {
-	settings := a.node.Tokens()
+	settings := tokenSettingsOf(a.node)
 	if !settings.enabled() {
 		return nil, nil, unauthenticated("read tokens are disabled on this node: set http-token-key")
 	}
@@ -144,7 +149,7 @@ func (a *API) currentClient(ctx context.Context) (loopback.Client, error) {
 	if grant == nil {
 		return v, nil
 	}
-	settings := a.node.Tokens()
+	settings := tokenSettingsOf(a.node)
 	if err := grant.Check(settings.Keys, time.Now()); err != nil {
 		return v, unauthenticated(err.Error())
 	}

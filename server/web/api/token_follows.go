@@ -48,7 +48,7 @@ func (t *tokenFollows) drop(call *checkedStream) {
 func (t *tokenFollows) sweep() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	settings, changes, now := t.node.Tokens(), t.node.UserChanges(), time.Now()
+	settings, changes, now := tokenSettingsOf(t.node), t.node.UserChanges(), time.Now()
 	changed := settings.User != t.user || changes != t.userChanges
 	t.user, t.userChanges = settings.User, changes
 	for call, stream := range t.streams {

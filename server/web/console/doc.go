@@ -19,5 +19,5 @@
 //  9. A form with a preview submits its fields, never the previewed command, and changes only the fields that were edited.
 //
 // A page is a template in the pages directory, plus a function that loads its data. The package depends on the report types of package
-// overview. Imported by server.
+// overview. Imported by server/web.
 package console

@@ -1,5 +1,3 @@
-//go:build !nohttp
-
 package console_test
 
 import (
@@ -11,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
 )
@@ -19,7 +18,7 @@ import (
 func TestConsoleOfAnyNodeHasTheMove(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
-	nodes, _ := nodetest.ThreeNodes(t, servertest.OnHTTP("auto"))
+	nodes, _ := nodetest.ThreeNodesOn(t, server.Outside(nil), servertest.OnHTTP("auto"))
 	importer := nodetest.Dial(t, nodes[0])
 	report := func(stage string) string {
 		t.Helper()

@@ -1,5 +1,3 @@
-//go:build !nohttp
-
 package console_test
 
 import (
@@ -11,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
 )
@@ -53,7 +52,7 @@ func TestConsoleShowsWhatIsOnDisk(t *testing.T) {
 	t.Parallel()
 	mem := nodetest.Packed(t)
 	mem.SetLimit(10 << 30)
-	r := nodetest.Start(t, mem, servertest.ByHand, servertest.OnHTTP("127.0.0.1:0")).Reader(t, "")
+	r := nodetest.StartOn(t, server.Outside(mem), servertest.ByHand, servertest.OnHTTP("127.0.0.1:0")).Reader(t, "")
 	r.Says(r.Open("/", nil), "of cold entries", true)
 	r.Says(r.Open("/stream?in="+url.QueryEscape("key=s"), nil), "until ID 1996", true)
 }

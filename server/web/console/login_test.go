@@ -1,5 +1,3 @@
-//go:build !nohttp
-
 package console_test
 
 import (
@@ -14,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
 )
@@ -24,7 +23,7 @@ var loginOfOps = regexp.MustCompile(`name="id" value="(\d+)"><input type="hidden
 // that is down is said to be missing.
 func TestLoginsOfAllConsoles(t *testing.T) {
 	t.Parallel()
-	nodes, _ := nodetest.ThreeNodes(t, servertest.OnHTTP("auto"))
+	nodes, _ := nodetest.ThreeNodesOn(t, server.Outside(nil), servertest.OnHTTP("auto"))
 	c := nodetest.Dial(t, nodes[0])
 	c.Must(t, "ACL SETUSER ops on >x ~* &* -@all +info") // it may not name its clients
 	c.Must(t, "ACL SETUSER guest on >x ~* &* +@all -client|kill")

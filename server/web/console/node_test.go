@@ -1,10 +1,9 @@
-//go:build !nohttp
-
 package console_test
 
 import (
 	"testing"
 
+	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -14,5 +13,5 @@ import (
 // one hides bugs in scans, totals and commands with several keys.
 func startNode(t *testing.T) *nodetest.Node {
 	t.Helper()
-	return nodetest.Start(t, vfs.NewMem(), servertest.OnHTTP("auto"), servertest.InPartitions(4))
+	return nodetest.StartOn(t, server.Outside(vfs.NewMem()), servertest.OnHTTP("auto"), servertest.InPartitions(4))
 }

@@ -1,5 +1,3 @@
-//go:build !nohttp
-
 package console_test
 
 import (
@@ -12,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
 )
@@ -169,7 +168,7 @@ func TestConsolePutsActionsAboveEntries(t *testing.T) {
 func TestConsoleSplitsAndMergesPartitions(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further cluster whose partitions move; see TestNodeServesPartitionsThatItDoesNotHave")
 	t.Parallel()
-	nodes, _ := nodetest.ThreeNodes(t, servertest.OnHTTP("auto"))
+	nodes, _ := nodetest.ThreeNodesOn(t, server.Outside(nil), servertest.OnHTTP("auto"))
 	c := nodetest.Dial(t, nodes[0])
 	c.Must(t, "ACL SETUSER guest on >x ~* +@read +@connection +millrace|overview")
 	for i := range 50 {
