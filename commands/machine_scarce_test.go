@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -60,6 +61,7 @@ func (l *limitedLeader) replicate(t *testing.T, line string) (reply string) {
 }
 
 func TestIndexingWaitsForMemoryAndResumes(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	l := newLimitedLeader(t, feature.Newest)
 	l.replicate(t, "XQ.ALTER jobs COMPACTBY k")
 	l.follower.restore(t)
@@ -93,6 +95,7 @@ func TestShortIndexesWaitOnlyJustBelowTheLimit(t *testing.T) {
 }
 
 func TestIndexingIgnoresMemoryAtOlderLevels(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	l := newLimitedLeader(t, feature.ScarceMemory-1)
 	l.replicate(t, "XQ.ALTER jobs COMPACTBY k")
 	l.expect(t, `XQ.LATEST jobs 39999 => "40000-0"`)
@@ -100,6 +103,7 @@ func TestIndexingIgnoresMemoryAtOlderLevels(t *testing.T) {
 
 // With ORDERBY t, the first job blocks all others, so that a read would search the whole backlog.
 func TestSortingWaitsForMemoryWhileJobsAreDelivered(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	for _, rule := range []string{"FAIRBY k", "PRIORITYBY k", "ORDERBY k", "ORDERBY t", "FAIRBY t KEYLIMIT 1"} {
 		t.Run(rule, func(t *testing.T) {
 			l := newLimitedLeader(t, feature.Newest)
@@ -137,6 +141,7 @@ func TestBlockedBacklogGivesReadersNoWorkWhileMemoryIsScarce(t *testing.T) {
 }
 
 func TestBacklogExpiresWhileMemoryIsScarce(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	l := newLimitedLeader(t, feature.Newest)
 	l.limit = l.used()
 	l.replicate(t, "XQ.SET jobs GROUP g ACKWAIT 1000 FAIRBY k DEADLETTER 1 {jobs}.dead EXPIRE 1000")

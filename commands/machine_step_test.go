@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // backlogSize is the number of items in a backlog of maintenance.
@@ -84,6 +85,7 @@ func (m *queueMachine) allLogged() (lines []string) {
 }
 
 func TestNoStepOfMaintenanceGrowsWithTheState(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	for name, b := range backlogs {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -99,6 +101,7 @@ func TestNoStepOfMaintenanceGrowsWithTheState(t *testing.T) {
 // Snapshots lack the position of a pass. A replica that restarts in the middle gets the same
 // state, and finishes the pass if it becomes the leader.
 func TestUnfinishedPassSurvivesARestart(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	for name, b := range backlogs {
 		if !b.unbounded {
 			continue
@@ -120,6 +123,7 @@ func TestUnfinishedPassSurvivesARestart(t *testing.T) {
 
 // Retention removes the trimmed jobs from the groups in steps. Whatever happens after the first one, the others follow.
 func TestTrimmedJobsDoNotStayPending(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	run := func(script string) func(*testing.T, *queueMachine) {
 		return func(t *testing.T, m *queueMachine) { m.expect(t, script) }
 	}
@@ -163,6 +167,7 @@ func TestRetentionPassKeepsLaterJobsPending(t *testing.T) {
 }
 
 func TestEarlierLevelKeepsItsSteps(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	for name, b := range backlogs {
 		if !b.unbounded {
 			continue
@@ -176,6 +181,7 @@ func TestEarlierLevelKeepsItsSteps(t *testing.T) {
 }
 
 func TestStepsInTheLogKeepTheirForm(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	for level, file := range map[uint32]string{feature.BoundedSteps: "steps.golden", feature.SizedSteps: "steps-9.golden"} {
 		var got []string
 		for _, name := range []string{"keys", "active consumers", "trimmed jobs", "pending entries"} {
@@ -191,6 +197,7 @@ func TestStepsInTheLogKeepTheirForm(t *testing.T) {
 
 // Every replica, and every later release, must end a logged step at the same item.
 func TestLoggedStepsKeepTheirLength(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	const twoStreams = "each XQ.SCHEDULE jobs n# IN 1000 * k v\neach XQ.SCHEDULE other n# IN 1000 * k v"
 	for _, row := range []struct{ prepare, step, want string }{
 		{backlogs["keys"].prepare, "expire", "DBSIZE => 19000"},
@@ -210,6 +217,7 @@ func TestLoggedStepsKeepTheirLength(t *testing.T) {
 }
 
 func TestBacklogPausesButDueWorkDoesNot(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	for name, pauses := range map[string]bool{
 		"keys": false, "schedules": false, "expired jobs": false, "trimmed jobs": false,
 		"unsorted entries": true, "replaced entries": true, "active consumers": true,
@@ -224,6 +232,7 @@ func TestBacklogPausesButDueWorkDoesNot(t *testing.T) {
 
 // XGROUP DELCONSUMER does not build the records that would be dropped at once.
 func TestDeletedConsumerLeavesTheErrorsOfItsLastJobs(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	m := prepareBacklog(t, feature.Newest, withPending+"XQ.SET jobs GROUP g ACKWAIT 600000 HISTORYBYTES 2290\nXQ.TOUCH jobs g c IDS 1 5 PROGRESS half")
 	allocations := testing.AllocsPerRun(1, func() {
 		m.expect(t, "COPY jobs {jobs}copy REPLACE\nXGROUP DELCONSUMER {jobs}copy g c => 20000")

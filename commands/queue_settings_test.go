@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var printSettings = flag.Int("print-settings", 0, "print the results of this many XQ.SET and XQ.ALTER calls at each level")
@@ -23,6 +24,7 @@ var printSettings = flag.Int("print-settings", 0, "print the results of this man
 // from the parser that preceded the table. To find a difference, compare the output of
 // -print-settings 2000 with that of an earlier commit.
 func TestSettingsParseAsBeforeTheTable(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	for i, want := range []string{"b3976d45b0d4958b", "26d7e5c74aa4bcbc", "0e1d2eb2fb42948d", "d88d38e02d5294d6", "13c8cc2bf81d8075", "ac17861a96933826"} {
 		level, digest := uint32(i+1), sha256.New()
 		playSettings(os.Stdout, level, *printSettings)

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // expectChecked is like expect, but checks the state and restarts the machine after each line.
@@ -266,6 +267,7 @@ func TestPassOverManyHeldJobsKeepsTheNewestEntries(t *testing.T) {
 }
 
 func TestPassRepeatsIfEntriesAreFreedBehindIt(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	for _, frees := range []string{"XGROUP DESTROY jobs g", "XGROUP DELCONSUMER jobs g c"} {
 		for _, restarts := range []bool{false, true} {
 			prepare := withPending + "XGROUP CREATE jobs h $\nXQ.SET jobs MAXLEN 0 ACKED REFUSE 100"

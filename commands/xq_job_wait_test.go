@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 const awaitedJobs = 8
@@ -45,6 +46,7 @@ func (m *queueMachine) wokenBy(line string) map[uint64]bool {
 }
 
 func TestEveryChangeOfAJobWakesItsWaiters(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	settings := []string{"", "ORDERBY k BATCH 3", "FAIRBY k", "FILTER k a", "EXCLUSIVE", "EXCLUSIVE ORDERBY k", "DEADLETTER 1 {jobs}.dead", "HISTORY 5000 HISTORYBYTES 1024"}
 	common := strings.Split(`XREADGROUP GROUP g c COUNT # STREAMS jobs >;XREADGROUP GROUP g d COUNT 1 STREAMS jobs >;XREADGROUP GROUP g c STREAMS jobs #;`+
 		`XACK jobs g #;XQ.ACK jobs g # r;XQ.ABORT jobs #;XQ.NACK jobs g c FAIL IDS 1 # ERROR e;XQ.NACK jobs g c FATAL IDS 1 #;XNACK jobs g SILENT IDS 1 # FORCE;`+

@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // The IDs of the first jobs that a flowMachine adds.
@@ -292,6 +293,7 @@ func TestCopiesOfAResultWaitForTheWorkersWhileMemoryIsScarce(t *testing.T) {
 }
 
 func TestLargeWorkflowsChangeInSteps(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	const dependents = 10_000
 	for command, want := range map[string]string{
 		"XACK jobs g #a":   fmt.Sprint(`"scheduled", 0, "waiting", `, dependents),
@@ -310,6 +312,7 @@ func TestLargeWorkflowsChangeInSteps(t *testing.T) {
 }
 
 func TestASeekBlocksManyDependentsInSteps(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	const pairs = 5000
 	m := playFlow(t, flowQueue)
 	for i := range pairs {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -420,6 +421,7 @@ func (h *harness) waitBlocked(n int) {
 		} else if time.Now().After(end) {
 			h.t.Fatalf("%d requests wait, want %d", got, n)
 		}
+		runtime.Gosched() // on one thread, the loop would otherwise run until it is preempted
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -16,6 +17,7 @@ import (
 // The keys a, b and c are in one of three partitions each.
 
 func TestPowerLossDuringFlushChangesAllPartitionsOrNone(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "each restart replays a long script, which is slow with -race; TestSwapsDisturbNoOtherClient has broadcasts")
 	t.Parallel()
 	mem, rng := newDisk(), rand.New(rand.NewPCG(1, 1))
 	var mu sync.Mutex // guards the variables below

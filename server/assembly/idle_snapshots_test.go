@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 )
@@ -24,6 +25,7 @@ func startForIdleSnapshots(t *testing.T, size int) *clockCluster {
 func (n *clockNode) snapshotCount() int { return int(n.partitions.Snapshotter.Stats().Count) }
 
 func TestIdleNodeFreesTheSpaceOfDeletedData(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks sizes, with one client at a time")
 	for _, size := range []int{1, 3} {
 		for _, deletion := range []string{"DEL s", "XTRIM s MAXLEN 10"} {
 			t.Run(fmt.Sprint(size, " ", deletion), func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
@@ -177,6 +178,7 @@ func wantLevel(t *testing.T, when string, p *process, want uint32) {
 }
 
 func TestStandaloneNodeRaisesItsLevelAfterAnHour(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "idles for hours of virtual time, which is slow with -race")
 	servertest.InVirtualTime(t, func(t *testing.T) {
 		s := newSite(t)
 		s.table = commandstest.TableAt(feature.Newest - 1)
@@ -208,6 +210,7 @@ func TestStandaloneNodeRaisesItsLevelAfterAnHour(t *testing.T) {
 
 // A standby is upgraded before its primary, and must be able to roll back for as long as that.
 func TestStandbyClusterKeepsItsLevelUntilAnHourAfterItsPromotion(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "idles for hours of virtual time, which is slow with -race")
 	servertest.InVirtualTime(t, func(t *testing.T) {
 		s := newSite(t)
 		s.table = commandstest.TableAt(feature.Newest - 1)
@@ -229,6 +232,7 @@ func TestStandbyClusterKeepsItsLevelUntilAnHourAfterItsPromotion(t *testing.T) {
 }
 
 func TestStandbyKeepsItsLevelUntilAnHourAfterItsPromotion(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "idles for hours of virtual time, which is slow with -race")
 	servertest.InVirtualTime(t, func(t *testing.T) {
 		s := newSite(t)
 		s.table = commandstest.TableAt(feature.Newest - 1)

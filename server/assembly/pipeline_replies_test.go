@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/servertest"
 )
 
@@ -38,6 +39,7 @@ func wantLargeReplies(t *testing.T, c *servertest.Client, lines []string) {
 }
 
 func TestPipelineWithLargeRepliesRunsInParts(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks sizes, with one client at a time")
 	const group = "XGROUP CREATE k g 0 MKSTREAM"
 	for _, level := range []uint32{feature.Floor, feature.Newest} {
 		must.OK(t, live(t, newDisk(), commandstest.TableAt(level), func(c *servertest.Client) {

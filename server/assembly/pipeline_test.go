@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
@@ -91,6 +92,7 @@ func TestForwardedPipelineSharesItsRoundsAndStopsAtABlockedCommand(t *testing.T)
 }
 
 func TestFilteredReadInAPipelineFindsADistantEntry(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks sizes, with one client at a time")
 	const entries, read = 140_000, "XREADGROUP GROUP g c STREAMS s >"
 	for _, create := range []string{"PING", "XQ.TOPIC s SHARDS 1"} {
 		must.OK(t, live(t, newDisk(), nil, func(c *servertest.Client) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/partitions/tiered"
 )
 
@@ -55,6 +56,7 @@ func TestShortQueueWritesNoPacks(t *testing.T) {
 }
 
 func TestCappedStreamsStayInMemoryUntilTheyGrow(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks sizes, and smaller tests run the same goroutines")
 	for _, streams := range []int{1, 1000} {
 		withLargeNode(t, "auto", func(t *testing.T, n *node) {
 			capped := fmt.Sprint("MAXLEN ", 14_000/streams)
@@ -73,6 +75,7 @@ func TestCappedStreamsStayInMemoryUntilTheyGrow(t *testing.T) {
 }
 
 func TestStreamsThatAreWrittenInTurnGetFewerBlocks(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks sizes, and smaller tests run the same goroutines")
 	blocks := map[string]int64{}
 	for _, setting := range []string{"auto", "32mb"} {
 		withLargeNode(t, setting, func(t *testing.T, n *node) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -62,6 +63,7 @@ func (n *node) doPrefetched(t *testing.T, line string) string {
 }
 
 func TestReplaysReadAboutWhatTheyDeliver(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks sizes, and smaller tests run the same goroutines")
 	for _, c := range []struct {
 		groups, entries int
 		most            float64
