@@ -24,11 +24,14 @@ func Split(address string) (location, name string) {
 		dir, name := filepath.Split(address)
 		return filepath.Clean(dir), name
 	}
-	location, query, _ := strings.Cut(strings.TrimPrefix(address, bucketScheme), "?")
+	location, query, hasQuery := strings.Cut(strings.TrimPrefix(address, bucketScheme), "?")
 	if at := strings.LastIndexByte(location, '/'); at >= 0 {
 		location, name = location[:at], location[at+1:]
 	}
-	return bucketScheme + location + "?" + query, name
+	if hasQuery {
+		location += "?" + query
+	}
+	return bucketScheme + location, name
 }
 
 // At splits a file address as Split does, and returns the opened store and the file name.

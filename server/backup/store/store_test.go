@@ -274,4 +274,7 @@ func TestAddresses(t *testing.T) {
 			t.Errorf("%s: %q, want %q, %v", address, name, want, err)
 		}
 	}
+	if _, _, err := store.At("s3:///a", bucket.Open); !strings.HasPrefix(fmt.Sprint(err), "s3:// has no bucket name") {
+		t.Errorf("without a bucket: %v", err)
+	}
 }
