@@ -5,8 +5,10 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"log/slog"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -95,6 +97,22 @@ func TestErrorsAndRecordsArePlainText(t *testing.T) {
 	if texts < 1000 {
 		t.Errorf("found only %d texts", texts)
 	}
+}
+
+// A JSON record would have such a key twice, and most parsers keep the last value.
+func TestAttributesDoNotRepeatTheKeysOfARecord(t *testing.T) {
+	t.Chdir(root)
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	eachCall(t, func(path string, _ ast.Expr, method string, args []ast.Expr) {
+		if !slices.Contains([]string{"Debug", "Info", "Warn", "Error"}, method) {
+			return
+		}
+		for i := 1; i < len(args); i += 2 {
+			if key := constant(args[i]); key == slog.TimeKey || key == slog.LevelKey || key == slog.MessageKey {
+				t.Errorf("%s: the record %q has an attribute named %q", path, constant(args[0]), key)
+			}
+		}
+	})
 }
 
 // eachCall calls fn for each call of a method, or of another package's function, in non-test code.

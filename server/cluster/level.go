@@ -108,7 +108,7 @@ func (r *rise) advance(ctx context.Context, c *Cluster, ledSince time.Time) time
 	}
 	if r.level != l.Known || r.since.Before(ledSince) {
 		*r = rise{l.Known, time.Now()}
-		c.o.Logger.Info("all nodes support a higher feature level", "level", l.Known, "used_in", c.o.RaiseAfter)
+		c.o.Logger.Info("all nodes support a higher feature level", "feature-level", l.Known, "used_in", c.o.RaiseAfter)
 	}
 	left := c.o.RaiseAfter - time.Since(r.since)
 	if left <= 0 && l.Sure {
@@ -133,13 +133,13 @@ func (m *Meta) tryRaise(ctx context.Context, to uint32) {
 }
 
 func (m *Meta) warnNotRaised(to uint32, err error) {
-	m.c.o.Logger.Warn("cannot raise the cluster's feature level", "code", "cluster-level-raise-failed", "level", to, "err", err)
+	m.c.o.Logger.Warn("cannot raise the cluster's feature level", "code", "cluster-level-raise-failed", "feature-level", to, "err", err)
 }
 
 func (m *Meta) raise(ctx context.Context, to uint32) error {
 	err := m.Set(ctx, meta.LevelSetting, strconv.FormatUint(uint64(to), 10))
 	if err == nil {
-		m.c.o.Logger.Info("cluster feature level raised; older versions can no longer run in this cluster", "level", to)
+		m.c.o.Logger.Info("cluster feature level raised; older versions can no longer run in this cluster", "feature-level", to)
 	}
 	return err
 }

@@ -59,7 +59,7 @@ func (s *Set) wantFloor(all []*Partition) (err error) {
 
 func (s *Set) logRaised(level uint32, cause string) {
 	s.o.Logger.Info("feature level raised; older versions can no longer open the data directory",
-		"level", level, "needs-version", feature.VersionOf(level), "command", cause)
+		"feature-level", level, "needs-version", feature.VersionOf(level), "command", cause)
 }
 
 // Allows returns an error if commands of a feature level may not be written to the logs yet. A standalone node raises its level
