@@ -82,8 +82,7 @@ func (s *suite) foreignArrive(headers map[string]string) {
 
 // Each message that fails permanently becomes a dead letter.
 func (s *suite) foreignDeadLetters(map[string]string) {
-	l := newLog()
-	var failed atomic.Int64
+	l, failed := newLog(), newLog()
 	var fixed atomic.Bool
 	b := s.open()
 	s.consume(b, func(_ context.Context, m messaging.Message) error {
@@ -91,19 +90,19 @@ func (s *suite) foreignDeadLetters(map[string]string) {
 			l.done(messaging.Message{Value: m.Value}, false)
 			return nil
 		}
-		failed.Add(1)
+		failed.done(messaging.Message{Value: m.Value}, false)
 		return messaging.Permanent(errors.New("no such customer"))
 	})
-	s.until("all have failed", func() bool { return failed.Load() == foreign })
+	s.until("all have failed", func() bool { return failed.count() == foreign })
 	fixed.Store(true)
 	back := 0
-	s.until("all dead letters are redriven", func() bool {
+	// A message whose lease has expired can have two dead letters, so their number does not show that each message has one.
+	s.until("all dead letters are redriven and done", func() bool {
 		n, err := messaging.Redrive(s.Context(), b, s.topic, "g")
 		if err != nil {
 			s.Error(err)
 		}
 		back += n
-		return back >= foreign
+		return back >= foreign && l.count() == foreign
 	})
-	s.until("all are done", func() bool { return l.count() == foreign })
 }
