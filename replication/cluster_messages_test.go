@@ -9,7 +9,11 @@ import (
 	"github.com/millrace-io/millrace/replication"
 )
 
-const messageBatch = 'P' // as in package replication
+// The types of messages, as in package replication.
+const (
+	messageBatch     = 'P'
+	messageReadIndex = 'A'
+)
 
 // tamper sets how often a message arrives.
 func (g *group) tamper(copies func(from, to uint64, body []byte) int) {
@@ -60,10 +64,10 @@ func TestWaiterIsServedOnceThoughWokenTwice(t *testing.T) {
 			}
 			return 1
 		})
-		a, b := l.submit(replication.Change, "PUSH", "l", "a"), l.submit(replication.Change, "PUSH", "l", "b")
+		pushes := l.submitAs("0 PUSH l a", "0 PUSH l b") // together, or the waiter could run between them
 		taken.want(t, "$1\r\na\r\n")
-		a.want(t, ":1\r\n")
-		b.want(t, ":2\r\n")
+		pushes[0].want(t, ":1\r\n")
+		pushes[1].want(t, ":2\r\n")
 		time.Sleep(time.Second)
 		if got := fmt.Sprint(g.converged("l")); got != "[b]" {
 			t.Errorf("left is %s", got)

@@ -74,6 +74,50 @@ func TestAcknowledgedDataReachesItsWaitersBeforeAnotherConnectionDropsIt(t *test
 	})
 }
 
+// pausedReply stops the apply goroutine before it wakes waiters. It needs a command that causes a
+// message, whose reply is filled outside the lock.
+type pausedReply struct {
+	slot
+	resume chan struct{}
+}
+
+func (p pausedReply) Fill(o replication.Outcome, reply []byte) {
+	p.slot.Fill(o, reply)
+	<-p.resume
+}
+
+// DROP arrives while its list is empty, and before the second move is woken. It looks like a no-op.
+func TestNoOpDoesNotRunInsideAChainOfMoves(t *testing.T) {
+	withWaiters(t, func(t *testing.T, g *group, m *member, _ []slot) {
+		var last slot
+		for _, line := range []string{"1 MOVE a b", "2 MOVE b c", "3 POP c"} {
+			last = m.submitAs(line)[0]
+			time.Sleep(time.Second)
+		}
+
+		fill, filled := m.request(replication.Change, "FILL", "a", "1")
+		pause, paused := m.request(replication.Change, "PUSH", "other", "v")
+		resume := make(chan struct{})
+		fill.Pipeline, pause.To = 4, pausedReply{paused, resume}
+		m.Submit([]*replication.Request{fill, pause})
+		filled.want(t, "+OK\r\n")
+		paused.want(t, ":1\r\n")
+
+		g.tamper(func(_, _ uint64, body []byte) int {
+			if body[0] == messageReadIndex {
+				return 0
+			}
+			return 1
+		})
+		drop := m.submitAs("5 DROP c")[0]
+		synctest.Wait()
+		close(resume)
+
+		drop.want(t, ":0\r\n")
+		last.want(t, "$1\r\n1\r\n")
+	})
+}
+
 func TestContinuousFeedsDoNotStarveAHeldRequest(t *testing.T) {
 	withWaiters(t, func(t *testing.T, _ *group, m *member, _ []slot) {
 		first, second := m.submitAs("1 HINT l")[0], m.submitAs("2 HINT l")[0]

@@ -47,6 +47,7 @@ const patience = waittest.Patience
 //	AGED list ms     takes a value that has been there for that long
 //	LAY list value   is PUSH, but wakes no waiter
 //	POP list         pops a value, or waits for one
+//	MOVE list to     is POP, and appends the value to another list
 //	BOTH list        pops the next value when there are two, or waits for them
 //	FILL list n      pushes the values 1 to n, for those that wait in POP
 //	SPILL list n     is FILL, whose wakeups are not predicted
@@ -110,6 +111,15 @@ func (l *lists) Apply(r *replication.Request, _ uint32, out []byte) ([]byte, *bl
 		l.since[word(r, 1)] = l.since[word(r, 1)][1:]
 		r.Caused = "take " + vs[0]
 		return wire.AppendBulkString(out, vs[0]), nil
+	case "MOVE":
+		from, to := word(r, 1), word(r, 2)
+		if !l.has(r, l.now) {
+			return out, l.wait(r, l.now)
+		}
+		l.values[from], l.values[to] = l.values[from][1:], append(l.values[to], l.values[from][0])
+		l.since[from], l.since[to] = l.since[from][1:], append(l.since[to], l.now)
+		l.ready = append(l.ready, blocking.Key{Name: to})
+		return wire.AppendSimple(out, "OK"), nil
 	case "FILL", "SPILL":
 		for i := range age(r) {
 			l.values[word(r, 1)] = append(l.values[word(r, 1)], strconv.FormatInt(i+1, 10))
@@ -163,7 +173,7 @@ func age(r *replication.Request) int64 {
 func (l *lists) wait(r *replication.Request, now int64) *blocking.Wait {
 	w := &blocking.Wait{Keys: []blocking.Key{{Name: word(r, 1)}}, Group: "g"}
 	switch word(r, 0) {
-	case "POP":
+	case "POP", "MOVE":
 		w.Kind, w.Group = popped, ""
 	case "BOTH":
 		w.Kind, w.Group, w.MaxElements, w.MinElements = popped, "", 2, 2
@@ -197,7 +207,7 @@ func (l *lists) Read(r *replication.Request, now int64, piggybacked bool, out []
 	case "NOTE":
 		r.Caused = "note " + word(r, 1)
 		return wire.AppendSimple(out, "NOTED"), nil, replication.ReadDone
-	case "LEN", "HUGE":
+	case "LEN", "HUGE", "DROP":
 		return wire.AppendInt(out, int64(len(l.values[word(r, 1)]))), nil, replication.ReadDone
 	case "CALL":
 		l.call()
@@ -218,7 +228,7 @@ func (l *lists) Quiet(r *replication.Request, now int64) bool {
 		return false
 	}
 	switch word(r, 0) {
-	case "TAKE", "TIMED", "AGED", "POP", "BOTH":
+	case "TAKE", "TIMED", "AGED", "POP", "BOTH", "MOVE", "DROP":
 		return !l.has(r, now)
 	}
 	return false
@@ -251,6 +261,8 @@ func (l *lists) Wakes(r *replication.Request, to []blocking.Wake) []blocking.Wak
 	switch word(r, 0) {
 	case "PUSH":
 		to = append(to, blocking.Wake{Key: key, Elements: 1, Certain: true})
+	case "MOVE":
+		to = append(to, blocking.Wake{Key: blocking.Key{Name: word(r, 2)}, Kind: popped, Elements: 1})
 	case "SPILL":
 		to = append(to, blocking.Wake{Key: key})
 	case "FILL":

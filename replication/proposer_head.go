@@ -107,13 +107,17 @@ func (p *proposer) askHead() {
 // needNoEntry reports whether all of reqs are reads or, as far as this replica knows, no-ops. The readIndexer checks again once this
 // replica has applied the read index.
 //
-// While a batch of this node is in flight, the state is about to change, so needNoEntry returns false for writes. It also keeps the
-// writes in the readIndexer below the size of one entry, because the next batch includes all of them.
+// While a batch of this node is in flight, the state is about to change, so needNoEntry returns false for writes. The same holds while
+// a key is unsettled: the next batch has the writes of the readIndexer after the retries of waiters, without holding any. Since that
+// batch includes all of them, needNoEntry also keeps them below the size of one entry.
 func (p *proposer) needNoEntry(reqs []*Request) bool {
 	if !slices.ContainsFunc(reqs, func(r *Request) bool { return r.logged() }) {
 		return true
 	}
-	if n, _ := p.outbox.length(); n > 0 || p.readIndexer.changing.Load()+mayLog(reqs) > maxEntryBytes || !p.state.mu.TryRLock() {
+	if n, _ := p.outbox.length(); n > 0 || !p.holds.none() {
+		return false
+	}
+	if p.readIndexer.changing.Load()+mayLog(reqs) > maxEntryBytes || !p.state.mu.TryRLock() {
 		return false
 	}
 	defer p.state.mu.RUnlock()
