@@ -71,10 +71,11 @@ func (w *walk) prefetchFrom(id ID, n int) {
 	a.flush()
 }
 
-// prefetchHead prefetches the IDs of the first packs, which the next trims will need. A small stream is trimmed too rarely for that.
-func prefetchHead(s *Stream) {
+// prefetchTrim prefetches the IDs that the next trims will need, after one has ended at an ID. A small
+// stream is trimmed too rarely for that.
+func prefetchTrim(s *Stream, from ID) {
 	if s.Packed().Size >= bytesPerPack {
-		s.Expect(MinID, PackIDs, prefetchDepth)
+		s.Expect(from, PackIDs, prefetchDepth)
 	}
 }
 

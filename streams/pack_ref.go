@@ -167,7 +167,7 @@ func modifyPacked(s *Stream, c *chunk, fn func(*chunk)) {
 	if after.live == 0 && old.chunks == 1 {
 		s.removePack(&old)
 		s.reopen()
-		prefetchHead(s)
+		prefetchTrim(s, old.first)
 		return
 	}
 	r := old

@@ -36,7 +36,7 @@ func trimPacked(s *Stream, t Trim, limit uint64) (last ID, more bool) {
 	}
 	defer func() {
 		if s.Packed().Packs < packs {
-			prefetchHead(s)
+			prefetchTrim(s, MinID)
 		}
 	}()
 	for s.packs != nil {

@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"math"
 	"sort"
 
@@ -47,29 +48,39 @@ type Trim struct {
 
 // Trim removes entries from the head and returns their number. It does not change LastID, MaxDeletedID or EntriesAdded.
 func (s *Stream) Trim(t Trim, lim Limits) (removed uint64) {
+	removed, _ = TrimHead(s, t, lim)
+	return removed
+}
+
+// TrimHead is Stream.Trim. It also returns the highest ID that it has removed, which may be that of
+// a deleted entry, or 0-0.
+func TrimHead(s *Stream, t Trim, lim Limits) (removed uint64, last ID) {
 	before := s.length
+	var lastPacked ID
 	if s.packs != nil {
-		t, _ = TrimPacks(s, t, lim)
+		t, lastPacked = TrimPacks(s, t, lim)
 	}
+
 	switch {
 	case s.length == 0 || t.Kind == TrimNone:
-		return before - s.length
+		return before - s.length, lastPacked
 	case t.Approx:
-		s.trimChunks(t, t.limit(lim))
+		last = s.trimChunks(t, t.limit(lim))
 	case !t.KeepFrom.IsZero():
-		s.trimUntilKept(t)
+		last = s.trimUntilKept(t)
 	case t.Kind == TrimMaxLen:
-		s.trimToLen(t.MaxLen)
+		last = s.trimToLen(t.MaxLen)
 	case t.Kind == TrimMinID:
-		s.trimToID(t.MinID)
+		last = s.trimToID(t.MinID)
 	case t.Kind == TrimMaxBytes:
-		s.trimToBytes(t.MaxBytes)
+		last = s.trimToBytes(t.MaxBytes)
 	}
+
 	removed = before - s.length
 	if removed > 0 {
 		s.findFirst()
 	}
-	return removed
+	return removed, cmp.Or(last, lastPacked)
 }
 
 // limit returns how many entries an approximate trim may remove.
@@ -85,8 +96,9 @@ func (t Trim) limit(lim Limits) uint64 {
 	return 100 * uint64(min(lim.MaxEntries, maxTrimLimit/100))
 }
 
-// trimChunks removes whole chunks from the head as long as t allows it.
-func (s *Stream) trimChunks(t Trim, limit uint64) {
+// trimChunks removes whole chunks from the head as long as t allows it. Like the other kinds of
+// trims below, it returns the last ID of TrimHead.
+func (s *Stream) trimChunks(t Trim, limit uint64) (last ID) {
 	chunks, removed := 0, uint64(0)
 	for c := s.head(); c != nil; c = s.after(c) {
 		live := uint64(c.live)
@@ -96,7 +108,7 @@ func (s *Stream) trimChunks(t Trim, limit uint64) {
 		removed += live
 		chunks++
 	}
-	s.dropChunks(chunks)
+	return s.dropChunks(chunks)
 }
 
 // covers reports whether the trim removes all of chunk c, which must be the head of a stream of the given length.
@@ -111,19 +123,19 @@ func (t Trim) covers(c *chunk, length uint64) bool {
 func (t Trim) keeps(id ID) bool { return !t.KeepFrom.IsZero() && !id.Less(t.KeepFrom) }
 
 // trimUntilKept applies an exact trim of any kind. It visits each chunk that it removes.
-func (s *Stream) trimUntilKept(t Trim) {
+func (s *Stream) trimUntilKept(t Trim) (last ID) {
 	for s.length > 0 {
 		c := s.head()
 		if !t.removesAll(s, uint64(c.live), c.entryBytes(), c.last) {
 			break
 		}
-		s.dropChunks(1)
+		last = s.dropChunks(1)
 	}
 	bytes := s.EntryBytes()
 	if s.length == 0 || !t.removes(s.head().firstLive(), s.length, bytes) {
-		return
+		return last
 	}
-	s.trimHead(func(e entry) bool {
+	return s.trimHead(func(e entry) bool {
 		remove := t.removes(e.id, s.length, bytes)
 		bytes -= int64(e.end - e.start)
 		return remove
@@ -131,14 +143,15 @@ func (s *Stream) trimUntilKept(t Trim) {
 }
 
 // trimToLen keeps the newest maxLen entries.
-func (s *Stream) trimToLen(maxLen uint64) {
+func (s *Stream) trimToLen(maxLen uint64) (last ID) {
 	if s.length <= maxLen {
-		return
+		return last
 	}
-	s.dropChunks(s.chunksAbove(maxLen))
+	last = s.dropChunks(s.chunksAbove(maxLen))
 	if s.length > maxLen {
-		s.trimHead(func(entry) bool { return s.length > maxLen })
+		last = s.trimHead(func(entry) bool { return s.length > maxLen })
 	}
+	return last
 }
 
 // chunksAbove returns the number of chunks at the head that contain none of the newest maxLen entries. It counts from the nearer end,
@@ -177,29 +190,31 @@ func (s *Stream) chunksHolding(n uint64) (chunks int) {
 }
 
 // trimToID removes the entries below id.
-func (s *Stream) trimToID(id ID) {
-	s.dropChunks(s.chunksBelow(id))
+func (s *Stream) trimToID(id ID) (last ID) {
+	last = s.dropChunks(s.chunksBelow(id))
 	if s.length > 0 && s.head().firstLive().Less(id) {
-		s.trimHead(func(e entry) bool { return e.id.Less(id) })
+		last = s.trimHead(func(e entry) bool { return e.id.Less(id) })
 	}
+	return last
 }
 
 // trimToBytes keeps the newest entries whose total size is at most maxBytes.
-func (s *Stream) trimToBytes(maxBytes int64) {
+func (s *Stream) trimToBytes(maxBytes int64) (last ID) {
 	excess := s.EntryBytes() - maxBytes
 	chunks := 0
 	for c := s.head(); c != nil && c.entryBytes() <= excess; c = s.after(c) {
 		excess -= c.entryBytes()
 		chunks++
 	}
-	s.dropChunks(chunks)
+	last = s.dropChunks(chunks)
 	if excess > 0 && s.length > 0 {
-		s.trimHead(func(e entry) bool {
+		last = s.trimHead(func(e entry) bool {
 			remove := excess > 0
 			excess -= int64(e.end - e.start)
 			return remove
 		})
 	}
+	return last
 }
 
 // chunksBelow returns how many chunks have only IDs below id.
@@ -214,23 +229,28 @@ func (s *Stream) chunksBelow(id ID) int {
 	return chunks
 }
 
-// dropChunks drops the given number of chunks from the head. It visits either the dropped or the remaining chunks, whichever are
-// fewer.
-func (s *Stream) dropChunks(chunks int) {
+// dropChunks drops the given number of chunks from the head, and returns their last ID, or 0-0. It
+// visits either the dropped or the remaining chunks, whichever are fewer.
+func (s *Stream) dropChunks(chunks int) (last ID) {
 	sealed := s.numSealed()
 	switch {
 	case chunks == 0:
 	case chunks > sealed:
+		last = s.tail.last
 		s.sealed, s.sealedSize, s.tail, s.length = nil, chunkSizes{}, chunk{}, 0
 	case chunks <= sealed/2:
 		for range chunks {
 			c, _ := trees.Of(s.sealed).PopMin()
 			s.length -= uint64(c.live)
 			s.sealedSize.remove(c.chunk)
+			last = c.last
 		}
 	default:
+		c, _ := trees.Of(s.sealed).GetAt(chunks - 1)
+		last = c.last
 		s.keepSealed(chunks)
 	}
+	return last
 }
 
 // keepSealed moves the sealed chunks at index from and above into a new tree, and drops the others.
@@ -251,7 +271,7 @@ func (s *Stream) keepSealed(from int) {
 }
 
 // trimHead removes entries from the first chunk, in order, until more returns false. It calls more once for each live entry.
-func (s *Stream) trimHead(more func(entry) bool) {
+func (s *Stream) trimHead(more func(entry) bool) (last ID) {
 	s.modify(s.head(), func(c *chunk) {
 		for i, off := 0, 0; off < len(c.buf); i++ {
 			e := c.entryAt(off)
@@ -264,6 +284,8 @@ func (s *Stream) trimHead(more func(entry) bool) {
 			}
 			c.markDeleted(e, i)
 			s.length--
+			last = e.id
 		}
 	})
+	return last
 }

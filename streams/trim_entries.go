@@ -16,15 +16,18 @@ func (s *Stream) TrimEntries(t Trim, lim Limits, upTo ID, shouldRemove func(ID) 
 type TrimRange struct {
 	From, UpTo ID
 	MaxVisited uint64
+	// MaxPacks, unless it is 0, also ends the part once it has visited that many packs. Such a part
+	// loads at most one more, and none after UpTo.
+	MaxPacks int
 	// KeepsNewest makes MaxLen and MaxBytes count only the entries from each one on. The trim then
 	// removes no entry that Stream.Trim would keep, however many older ones stay.
 	KeepsNewest bool
 }
 
-// TrimPart is like Stream.TrimEntries for a part of the stream. If it has ended at MaxVisited, rest is
+// TrimPart is like Stream.TrimEntries for a part of the stream. If it has ended at a maximum, rest is
 // the From of the next part, and otherwise MinID.
 func TrimPart(s *Stream, t Trim, lim Limits, p TrimRange, shouldRemove func(ID) bool) (removed uint64, rest ID) {
-	if t.Kind == TrimNone || p.UpTo.Less(s.firstID) || !t.removes(s.firstID, s.length, s.EntryBytes()) {
+	if !p.mayTrim(s, t) {
 		return 0, MinID
 	}
 	limit := uint64(math.MaxUint64)
@@ -37,8 +40,14 @@ func TrimPart(s *Stream, t Trim, lim Limits, p TrimRange, shouldRemove func(ID) 
 	}
 	w, visited := s.walkIDs(), uint64(0)
 	w.from = p.From
+	if p.MaxPacks > 0 {
+		w.to = p.UpTo
+	}
+
+	var packs packCount
 	for c := w.first(); c != nil && uint64(c.live) <= limit-removed; {
-		if visited >= p.MaxVisited {
+		packs.visit(c)
+		if visited >= p.MaxVisited || (p.MaxPacks > 0 && packs.visited > p.MaxPacks) {
 			rest = c.first
 			break
 		}
@@ -55,6 +64,24 @@ func TrimPart(s *Stream, t Trim, lim Limits, p TrimRange, shouldRemove func(ID) 
 		s.findFirst()
 	}
 	return removed, rest
+}
+
+// mayTrim reports whether the part can have an entry beyond the limit of a trim.
+func (p TrimRange) mayTrim(s *Stream, t Trim) bool {
+	return t.Kind != TrimNone && !p.UpTo.Less(s.firstID) && t.removes(s.firstID, s.length, s.EntryBytes())
+}
+
+// packCount counts the packs of consecutive chunks.
+type packCount struct {
+	visited int
+	last    *Pack
+}
+
+func (n *packCount) visit(c *chunk) {
+	if c.opened != nil && (n.last == nil || !n.last.Is(c.opened.pack)) {
+		n.visited++
+		n.last = c.opened.pack
+	}
 }
 
 // partBefore counts the entries below id.

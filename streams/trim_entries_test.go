@@ -77,6 +77,12 @@ func TestTrimAroundKeptEntries(t *testing.T) {
 				s.Delete(s.LastID())
 			}
 		}
+		store := newFakeStore()
+		for range rapid.IntRange(0, 2).Draw(t, "ranges of blocks") {
+			b, id := store.builder(1), rapid.Uint64Range(0, 21)
+			b.Add(s, streams.ID{Ms: id.Draw(t, "from")}, streams.ID{Ms: id.Draw(t, "to")})
+			store.store(b.Packs(), true)
+		}
 		limit := rapid.Uint64Range(0, 22).Draw(t, "limit")
 		trim := rapid.SampledFrom([]streams.Trim{
 			{Kind: streams.TrimMaxLen, MaxLen: limit}, {Kind: streams.TrimMinID, MinID: streams.ID{Ms: limit}},
@@ -99,6 +105,25 @@ func TestTrimAroundKeptEntries(t *testing.T) {
 			_, part.From = streams.TrimPart(inParts, trim, lim, part, func(id streams.ID) bool { return !isKept(id) })
 		}
 		check(inParts, isKept)
+
+		wholeFirst, all := s.Clone(), streams.TrimRange{UpTo: streams.MaxID, MaxVisited: 100, MaxPacks: 1, KeepsNewest: true}
+		free := func(span streams.Span) bool {
+			return !slices.ContainsFunc(liveIDs(s), func(id streams.ID) bool { return isKept(id) && !id.Less(span.First) && !span.Last.Less(id) })
+		}
+		for more := true; more; more = !all.From.IsZero() {
+			streams.TrimWholePacks(wholeFirst, trim, all, streams.WholePacks{Free: free, MaxVisited: 2})
+			streams.CheckInvariants(t, wholeFirst)
+			_, all.From = streams.TrimPart(wholeFirst, trim, lim, all, func(id streams.ID) bool { return !isKept(id) })
+		}
+		check(wholeFirst, isKept)
+
+		var wantLast streams.ID
+		if gone := len(liveIDs(s)) - len(liveIDs(plain)); gone > 0 {
+			wantLast = liveIDs(s)[gone-1]
+		}
+		if _, last := streams.TrimHead(s.Clone(), trim, lim); last.Less(wantLast) || (last != wantLast && s.Has(last)) {
+			t.Fatalf("the trim has ended at %v, want %v", last, wantLast)
+		}
 
 		bounded := s.Clone()
 		trim.KeepFrom = streams.ID{Ms: rapid.Uint64Range(1, 22).Draw(t, "first kept")}
