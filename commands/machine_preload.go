@@ -1,7 +1,9 @@
 package commands
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -43,7 +45,7 @@ func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 		if !ok || step.unreadable {
 			continue
 		}
-		load := m.firstMissing(step.db, now, func(pr *Prefetcher) { m.prefetchMaintenance(pr, step.length, args[i+1], len(args)/2) })
+		load := m.firstMissing(step.db, now, func(pr *Prefetcher) { m.prefetchMaintenance(pr, step, args[i+1], len(args)/2) })
 		if load != nil {
 			return func() error {
 				if load() != nil {
@@ -62,21 +64,46 @@ func (m *Machine) needsLoad(db int, name string, length StepLength, streams int,
 	if m.state.StreamSums().Packs == 0 {
 		return false
 	}
-	return m.firstMissing(db, now, func(pr *Prefetcher) { m.prefetchMaintenance(pr, length, []byte(name), streams) }) != nil
+	step := m.nextStep(db, name, length)
+	return m.firstMissing(db, now, func(pr *Prefetcher) { m.prefetchMaintenance(pr, step, []byte(name), streams) }) != nil
 }
 
 // prefetchMaintenance prefetches what "tend" reads of one of so many streams.
-func (m *Machine) prefetchMaintenance(pr *Prefetcher, length StepLength, name []byte, streams int) {
+func (m *Machine) prefetchMaintenance(pr *Prefetcher, step streamStep, name []byte, streams int) {
 	s := pr.stream(name)
 	if s == nil {
 		return
 	}
-	prefetchRules(pr, s, rulesBudget(s, m.level, length, streams))
-	prefetchIndex(pr, s, length, streams)
-	if s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
+	prefetchRules(pr, s, rulesBudget(s, m.level, step.length, streams))
+	prefetchIndex(pr, s, step.length, streams)
+	if s.Retention() != nil {
 		for _, t := range retentionTrims(s.Retention(), pr.now) {
-			pr.watched(s).LoadForTrim(HoldersOf(s, m.level).bound(s, t))
+			prefetchRetention(pr, s, t, step, m.level)
 		}
+	}
+}
+
+// prefetchRetention prefetches what a retentionPass reads for one limit.
+func prefetchRetention(pr *Prefetcher, s *keyspace.StreamValue, t streams.Trim, step streamStep, level uint32) {
+	holders, acked := HoldersOf(s, level), s.Retention().Acked
+	head := holders.bound(s, t)
+	if !acked && s.Packed().Blocks > 0 {
+		pr.watched(s).LoadForTrim(head)
+	}
+
+	sweeps := holders != NoGroups && s.NumGroups() > 0 && streams.Exceeds(s.Stream, t) && !retainsInOrder(s, level)
+	if !sweeps || level < feature.WholePackSweeps || pr.lost != nil {
+		return
+	}
+	if acked {
+		ackedSweep(s, t, level).prefetch(pr.watched(s), step.resume.from, step.length)
+		return
+	}
+
+	from := topic.Higher(step.resume.from, head.KeepFrom)
+	newSweep(s, t, holders, heldAside).prefetch(pr.watched(s), from, step.length)
+	if trimsAsFull(s, level) {
+		newSweep(s, t, AllGroups, heldCounted).prefetch(pr.watched(s), from, step.length)
 	}
 }
 

@@ -256,6 +256,7 @@ XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-schedule
 | ` + "`deliveries`, `redeliveries`, `acked`, `dead`" + ` | totals since the group was created |
 | ` + "`consumers`, `settings`" + ` | the number of consumers, and the XQ.SET options |
 | ` + "`skipped`, `expired`" + ` | the entries that FILTER has rejected, and the dead letters that EXPIRE has caused |
+| ` + "`missed`" + ` | an upper bound on the entries that retention [deleted before the group had finished them](../build/queues.md#missed-entries) |
 | ` + "`paused`, `paused-until`" + ` | 1 during a pause, and its end (Unix ms, or 0 for none) |
 | ` + "`blocked-by` | why nothing is deliverable: `paused`, `rate`, `maxinflight`, `keys` (every value is at its limit), `backoff` or `inflight`" + ` (with EXCLUSIVE), or empty |
 | ` + "`owner`, `epoch`" + ` | with EXCLUSIVE, the latest owner, and the number of owners so far |

@@ -60,6 +60,20 @@ func checkCapacity(s *keyspace.StreamValue) error {
 	return nil
 }
 
+// admit is checkCapacity for a command that adds to the stream of its first key.
+func admit(c *Call, s *keyspace.StreamValue) error {
+	err := checkCapacity(s)
+	if err == nil || c.gaps().overfills(c, c.Args[1]) {
+		return nil
+	}
+
+	// A stream that was full before feature.TrimAtRefuse has no other reason for a pass.
+	if r := s.Retention(); c.Applying && r.Trims() && !r.Acked {
+		s.RequestMaintenance(c.Now + retainEvery)
+	}
+	return err
+}
+
 // RefusedBy returns REFUSE or REFUSEBYTES if a stream has reached that limit, and otherwise "".
 func RefusedBy(s *keyspace.StreamValue) string {
 	switch checkCapacity(s) {

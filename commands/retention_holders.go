@@ -80,8 +80,8 @@ func (h Holders) bound(s *keyspace.StreamValue, t streams.Trim) streams.Trim {
 
 // retainsInOrder reports whether retention may delete only the oldest entries. In a compacted stream,
 // an entry that outlasted a later one of its key would revive the key, or its former value.
-func retainsInOrder(c *Call, s *keyspace.StreamValue) bool {
-	return c.Level >= feature.RetentionInOrder && s.Index() != nil && s.Index().Compacts && !broken.Is(broken.RetentionOutOfOrder)
+func retainsInOrder(s *keyspace.StreamValue, level uint32) bool {
+	return level >= feature.RetentionInOrder && s.Index() != nil && s.Index().Compacts && !broken.Is(broken.RetentionOutOfOrder)
 }
 
 // holds finds the entries that some groups have pending, or waiting in a sub-queue.
@@ -112,4 +112,26 @@ func newHolds(s *keyspace.StreamValue, of func(*groups.Group) bool) *holds {
 func (h *holds) has(id streams.ID) bool {
 	waits := func(g *groups.Group) bool { return g.LastID().Less(id) && !g.Rules().Done(id) }
 	return h.pending.has(id) || slices.ContainsFunc(h.ahead, waits)
+}
+
+// hasNone reports whether has is false for every entry of a span that the groups have examined.
+func (h *holds) hasNone(span streams.Span) bool {
+	isPending := func(w pelWalk) bool {
+		_, some := firstPending(w.g, span.First, span.Last)
+		return some
+	}
+	waits := func(g *groups.Group) bool {
+		next, _ := g.LastID().Next()
+		return g.LastID().Less(span.Last) && !g.Rules().AllDone(topic.Higher(next, span.First), span.Last)
+	}
+	return !slices.ContainsFunc(h.pending.pels, isPending) && !slices.ContainsFunc(h.ahead, waits)
+}
+
+// firstPending returns a group's lowest pending ID in [from, to].
+func firstPending(g *groups.Group, from, to streams.ID) (id streams.ID, some bool) {
+	g.Ascend(from, func(p groups.Pending) bool {
+		id, some = p.ID, !to.Less(p.ID)
+		return false
+	})
+	return id, some
 }

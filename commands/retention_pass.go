@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -11,12 +12,8 @@ import (
 )
 
 const (
-	// maxRetainTrim roughly limits how many entries one pass trims from among those that groups hold,
-	// because each entry must be checked.
-	maxRetainTrim = 10_000
-	// From feature.BoundedSteps, a pass also checks only about maxRetainChecked entries, and removes only
-	// maxRetainPending trimmed entries from the groups for each trim. The next step continues it.
-	maxRetainChecked = 8192
+	// maxRetainPending is how many trimmed entries a pass removes from the groups for each trim, from
+	// feature.BoundedSteps on. The next step continues it.
 	maxRetainPending = 2048
 	// retainEvery is the interval at which a stream with MAXAGE is trimmed, in ms. retainSeldom is used instead while unacknowledged
 	// entries block the trim.
@@ -40,7 +37,7 @@ func retentionTrims(r *keyspace.Retention, now int64) (trims []streams.Trim) {
 
 // maintainRetention runs a step of the retention policy.
 func maintainRetention(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenance) {
-	pass := retentionPass{c: c, s: s, length: t.length, from: t.resume.from}
+	pass := retentionPass{c: c, s: s, length: t.length, from: t.resume.from, full: trimsAsFull(s, c.Level)}
 	if pass.from.IsZero() {
 		s.BeginRetention()
 	}
@@ -50,6 +47,7 @@ func maintainRetention(c *Call, name []byte, s *keyspace.StreamValue, t *streamM
 	}
 	removed := pass.run(name)
 	t.left.from = pass.rest
+	s.RequestMaintenance(forgetMissed(c, s))
 	switch {
 	case !pass.rest.IsZero() && removed > 0:
 		s.RequestMaintenance(c.Now)
@@ -62,13 +60,33 @@ func maintainRetention(c *Call, name []byte, s *keyspace.StreamValue, t *streamM
 
 // retentionPass is one step of a stream's retention policy.
 type retentionPass struct {
-	c        *Call
-	s        *keyspace.StreamValue
-	length   StepLength
-	headOnly bool       // without ACKED, the entries after a held one are left to maintenance
-	from     streams.ID // where the check for held entries starts
-	rest     streams.ID // where the next step continues it, or zero if it has ended
-	checked  uint64     // the entries that the check has removed
+	c       *Call
+	s       *keyspace.StreamValue
+	length  StepLength
+	reach   reach
+	full    bool       // trimsAsFull was true when the step began
+	from    streams.ID // where the check for held entries starts
+	rest    streams.ID // where the next step continues it, or zero if it has ended
+	checked uint64     // the entries that the check has removed
+}
+
+// reach is how far a pass trims after a held entry. It leaves the rest to maintenance.
+type reach uint8
+
+const (
+	everywhere  reach = iota
+	withoutDisk       // it reads no pack
+	headOnly          // without ACKED, it stops at the held entry
+)
+
+// trimsAsFull reports whether a stream rejects entries, and may have finished ones beyond its limits.
+func trimsAsFull(s *keyspace.StreamValue, level uint32) bool {
+	if level < feature.TrimAtRefuse || checkCapacity(s) == nil {
+		return false
+	}
+	r := s.Retention()
+	ackDeletesAll := r.Acked && r.MaxLen == 0 && !hasManyGroups(s, level)
+	return !ackDeletesAll
 }
 
 // run trims the stream, and schedules the next pass.
@@ -120,13 +138,17 @@ func (p *retentionPass) trimOldest(t streams.Trim) (removed uint64) {
 	if retentionMeetsLoss(c, s, head) {
 		return 0 // a later trim that ends beyond the loss drops it without reading it
 	}
-	removed = trimHead(c, s, head)
+
+	trimmed := trimHead(c, s, head)
+	removed = trimmed.Entries
 	if removed > 0 {
+		countMissed(c, s, holders, func(g *groups.Group) uint64 { return groups.Unread(g, s.Stream, trimmed) })
 		p.dropTrimmed(belowEntries(s))
 	}
+
 	switch {
-	case holders == NoGroups || !streams.Exceeds(s.Stream, t) || retainsInOrder(c, s):
-	case p.headOnly:
+	case holders == NoGroups || !streams.Exceeds(s.Stream, t) || retainsInOrder(s, c.Level):
+	case p.reach == headOnly:
 		retainSoon(c, s)
 	default:
 		removed += p.trimBeyondHeld(t, holders)
@@ -137,24 +159,23 @@ func (p *retentionPass) trimOldest(t streams.Trim) (removed uint64) {
 // trimBeyondHeld continues trimOldest after the first held entry. That leaves gaps, which it records as
 // XDEL does: the first entry does not show a reader that it has missed any.
 func (p *retentionPass) trimBeyondHeld(t streams.Trim, holders Holders) uint64 {
-	c, s := p.c, p.s
-	others := newHolds(s, holders.excludes)
-	var last streams.ID
-	var overtaken []streams.ID
-	removed := p.sweep(t, holders, func(id streams.ID) {
-		last = id
-		if others.has(id) {
-			overtaken = append(overtaken, id)
-		}
-	})
-	for _, id := range overtaken {
-		(&streamRefs{s: s}).drop(id)
-		forgetDeleted(c, s, id, id)
+	removed := p.sweep(newSweep(p.s, t, holders, heldAside))
+	removed.releaseFrom(p.c, p.s, holders)
+	p.recordGap(removed.last())
+	if !p.full || t.Kind == streams.TrimMinID {
+		return removed.count()
 	}
-	if s.MaxDeletedID().Less(last) {
-		s.SetMaxDeletedID(last)
+
+	// The held jobs would keep the stream full. Entries that no group needs make room for them.
+	finished := p.sweep(newSweep(p.s, t, AllGroups, heldCounted))
+	p.recordGap(finished.last())
+	return removed.count() + finished.count()
+}
+
+func (p *retentionPass) recordGap(last streams.ID) {
+	if p.s.MaxDeletedID().Less(last) {
+		p.s.SetMaxDeletedID(last)
 	}
-	return removed
 }
 
 // trimAcked applies a limit with ACKED.
@@ -166,53 +187,28 @@ func (p *retentionPass) trimAcked(t streams.Trim) uint64 {
 		return 0
 	case s.NumGroups() == 0: // no entry has been acknowledged
 		return 0
-	case defersTrims(c, s) && !retainsInOrder(c, s):
-		return p.sweep(t, AllGroups, func(streams.ID) {})
+	case !retainsInOrder(s, c.Level):
+		return p.sweep(ackedSweep(s, t, c.Level)).count()
 	}
-	// XACK removes the entries that sub-queues deliver ahead of the last-delivered ID.
-	part := p.part(newStreamRefs(s).delivered)
-	if retainsInOrder(c, s) {
-		t.Limit = -1 // the default, as for the other streams
-		part = streams.TrimRange{UpTo: AllGroups.lastUnneeded(s), MaxVisited: uint64(p.limit(maxRetainChecked))}
-	}
+
+	t.Limit = -1 // the default, as for the other streams
+	part := streams.TrimRange{UpTo: AllGroups.lastUnneeded(s), MaxVisited: uint64(p.limit(maxRetainChecked))}
 	walk := newPendingWalk(s)
 	return p.trimPart(t, part, func(id streams.ID) bool { return !walk.has(id) })
 }
 
-// sweep removes the entries beyond a limit that no holder needs, and calls removes for each.
-func (p *retentionPass) sweep(t streams.Trim, holders Holders, removes func(streams.ID)) uint64 {
-	c, s := p.c, p.s
-	t.Approx, t.Limit = true, maxRetainTrim
-	held := newHolds(s, holders.Include)
-	part := p.part(held.examined)
-	part.KeepsNewest = !s.Retention().Acked
-	if sweepMeetsLoss(c, s, t, part, holders) {
-		return 0
-	}
-	return p.trimPart(t, part, func(id streams.ID) bool {
-		if held.has(id) {
-			return false
-		}
-		removes(id)
-		return true
-	})
-}
-
-// part returns the range of this step.
-func (p *retentionPass) part(upTo streams.ID) streams.TrimRange {
-	if p.c.packs.lost.declared() { // retentionMeetsLoss has checked only a trim from the head
-		return streams.TrimRange{UpTo: upTo, MaxVisited: math.MaxUint64}
-	}
-	return streams.TrimRange{From: p.from, UpTo: upTo, MaxVisited: uint64(p.limit(maxRetainChecked))}
-}
-
 func (p *retentionPass) trimPart(t streams.Trim, part streams.TrimRange, removes func(streams.ID) bool) uint64 {
 	removed, rest := trimPart(p.c, p.s, t, part, removes)
-	if !rest.IsZero() && (p.rest.IsZero() || rest.Less(p.rest)) {
-		p.rest = rest
-	}
+	p.continueAt(rest)
 	p.checked += removed
 	return removed
+}
+
+// continueAt keeps the lowest ID of its calls, other than zero.
+func (p *retentionPass) continueAt(id streams.ID) {
+	if !id.IsZero() && (p.rest.IsZero() || id.Less(p.rest)) {
+		p.rest = id
+	}
 }
 
 // belowEntries returns the ID below which the stream has no entry.
@@ -224,6 +220,9 @@ func (p *retentionPass) dropTrimmed(below streams.ID) {
 	c, s := p.c, p.s
 	refs := streamRefs{s: s}
 	refs.keepsRunning = c.Level >= feature.TrimKeepsRunning && s.Index() != nil && s.Index().Compacts // or a later change of their key could overtake them
+	if c.Level >= feature.TrimSparesJobs {
+		refs.missed = func(g *groups.Group) { noteMissed(c, s, g, 1) }
+	}
 	if refs.dropBelow(below, p.limit(maxRetainPending)) {
 		s.SetTrimmedBelow(streams.ID{})
 		return

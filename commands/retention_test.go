@@ -1,12 +1,10 @@
 package commands_test
 
 import (
+	"bytes"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
-
-	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
@@ -59,6 +57,63 @@ func TestRetentionKeepsUnfinishedJobs(t *testing.T) {
 			~
 			XRANGE jobs 2 + => [["2-0", ["k", "b"]], ["5-0", ["k", "e"]], ["6-0"
 			XINFO STREAM jobs => "max-deleted-entry-id", "4-0"`,
+		"at REFUSE, parked jobs count toward the limit": `
+			ALL c
+			XQ.NACK jobs g c FATAL IDS 3 1 2 3
+			XACK jobs g 4 5 6
+			XQ.SET jobs MAXLEN 4 REFUSE 7
+			~
+			XLEN jobs => 6
+			XADD jobs 7 k g => 7-0
+			XRANGE jobs 3 + => [["3-0", ["k", "c"]], ["7-0"
+			XINFO STREAM jobs => "max-deleted-entry-id", "6-0"
+			XADD jobs 8 k h => 8-0`,
+		"at REFUSEBYTES too": `
+			ALL c
+			XQ.NACK jobs g c FATAL IDS 3 1 2 3
+			XACK jobs g 4 5 6
+			XQ.SET jobs MAXBYTES 30 REFUSEBYTES 31
+			PASS 0
+			XADD jobs 7 k g => 7-0`,
+		"at REFUSE, a plain group keeps the newest entries until it has finished them": `
+			XGROUP CREATE jobs h 0
+			ALL c
+			XQ.NACK jobs g c FATAL IDS 2 1 2
+			XACK jobs g 3 4 5 6
+			XQ.SET jobs MAXLEN 4 REFUSE 6
+			~
+			XADD jobs 7 k g => -FULL
+			XREADGROUP GROUP h c COUNT 3 NOACK STREAMS jobs >
+			PASS 0
+			XLEN jobs => 5
+			XQ.INFO jobs h => "missed", 0]`,
+		"a full stream within its limits loses nothing": `
+			ALL c
+			XQ.NACK jobs g c FATAL IDS 1 1
+			XACK jobs g 2 3 4 5 6
+			XQ.SET jobs MAXLEN 6 REFUSE 6
+			XADD jobs 7 k g => -FULL
+			~
+			XLEN jobs => 6`,
+		"a deleted job keeps running": `
+			XQ.ALTER jobs GROUP g ACKWAIT 900000 HISTORY 900000
+			ALL c
+			XDEL jobs 1
+			XACK jobs g 2 3
+			XQ.SET jobs MAXLEN 3
+			~
+			XLEN jobs => 3
+			XQ.JOB jobs g 1 => "running"
+			XACK jobs g 1 => 1
+			XQ.JOB jobs g 1 => "done"`,
+		"a deleted job that times out ends": `
+			ALL c
+			XDEL jobs 1
+			XACK jobs g 2 3 4 5 6
+			XQ.SET jobs MAXLEN 3
+			~
+			ALL c => ()
+			XPENDING jobs g => [0,`,
 		"a job of low priority holds only its own entry": `
 			XQ.ALTER jobs GROUP g PRIORITYBY p
 			XADD jobs 7 p 9
@@ -151,113 +206,6 @@ func TestRetentionKeepsUnfinishedJobs(t *testing.T) {
 	}
 }
 
-// retentionModel knows which entries each group has finished.
-type retentionModel struct {
-	*queueMachine
-	t        *rapid.T
-	maxLen   int
-	acked    bool
-	entries  []int
-	added    int
-	finished map[string]map[int]bool
-	running  map[string][]int
-}
-
-func (m *retentionModel) run(format string, args ...any) string {
-	reply := m.do(strings.Fields(fmt.Sprintf(format, args...))...)
-	if strings.HasPrefix(reply, "-") {
-		m.t.Fatalf(format+": %s", append(args, reply)...)
-	}
-	return reply
-}
-
-func idsOf(reply string) (ids []int) {
-	for _, match := range firstID.FindAllStringSubmatch(reply, -1) {
-		var id int
-		_, _ = fmt.Sscan(strings.TrimSuffix(match[1], "-0"), &id)
-		ids = append(ids, id)
-	}
-	return ids
-}
-
-func (m *retentionModel) held(id int) bool {
-	return !m.finished["g"][id] || (m.acked && !m.finished["h"][id])
-}
-
-// check compares the entries. With ACKED, held entries count toward MAXLEN, so the result depends on the timing.
-func (m *retentionModel) check(settled bool) {
-	got := idsOf(m.run("XRANGE jobs - +"))
-	for i, id := range m.entries {
-		isNew, isThere := len(m.entries)-i <= m.maxLen, slices.Contains(got, id)
-		switch {
-		case !isThere && (m.held(id) || (isNew && !m.acked)):
-			m.t.Fatalf("entry %d is gone from %v", id, got)
-		case isThere && settled && !m.held(id) && !isNew && len(got) > m.maxLen:
-			m.t.Fatalf("entry %d is still in %v", id, got)
-		}
-	}
-	m.entries = got
-}
-
-func TestRetentionAgreesWithModel(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		m := &retentionModel{
-			queueMachine: &queueMachine{applier: newApplier().packing(1, 2)}, t: t, maxLen: rapid.IntRange(1, 12).Draw(t, "limit"),
-			finished: map[string]map[int]bool{"g": {}, "h": {}}, running: map[string][]int{},
-		}
-		m.packer = commandstest.NewPacker(rapid.Uint64().Draw(t, "packs"))
-		m.packer.Shared = rapid.Bool().Draw(t, "shared")
-		m.run("XQ.SET jobs MAXLEN %d", m.maxLen)
-		m.run("XGROUP CREATE jobs g 0")
-		m.run("XGROUP CREATE jobs h 0")
-		m.run("XQ.SET jobs GROUP g ACKWAIT 1000000000 %s", rapid.SampledFrom([]string{"", "ORDERBY k", "PRIORITYBY k"}).Draw(t, "rule"))
-		if rapid.Bool().Draw(t, "many groups") {
-			m.acked = rapid.Bool().Draw(t, "acked")
-			for i := range 40 {
-				m.run("XGROUP CREATE jobs other%d 1000000", i)
-			}
-		}
-		if m.acked {
-			m.run("XQ.ALTER jobs ACKED")
-		}
-		group := rapid.SampledFrom([]string{"g", "g", "h"})
-		t.Repeat(map[string]func(*rapid.T){
-			"add": func(t *rapid.T) {
-				for range rapid.IntRange(1, 6).Draw(t, "entries") {
-					m.added++
-					m.entries = append(m.entries, m.added)
-					m.run("XADD jobs %d k %d", m.added, rapid.IntRange(1, 3).Draw(t, "value"))
-				}
-			},
-			"read": func(t *rapid.T) {
-				g := group.Draw(t, "group")
-				reply := m.run("XREADGROUP GROUP %s c COUNT %d STREAMS jobs >", g, rapid.IntRange(1, 9).Draw(t, "count"))
-				m.running[g] = append(m.running[g], idsOf(reply)...)
-			},
-			"acknowledge": func(t *rapid.T) {
-				g := group.Draw(t, "group")
-				m.running[g] = slices.DeleteFunc(m.running[g], func(id int) bool {
-					m.finished[g][id] = rapid.IntRange(0, 3).Draw(t, "stays") < 3
-					if m.finished[g][id] {
-						m.run("XACK jobs %s %d", g, id)
-					}
-					return m.finished[g][id]
-				})
-			},
-			"wait": func(*rapid.T) {
-				m.pass(1100)
-				m.check(true)
-			},
-			"": func(t *rapid.T) {
-				m.check(false)
-				if err := m.machine.State().Check(); err != nil {
-					t.Fatal(err)
-				}
-			},
-		})
-	})
-}
-
 func TestPassOverManyHeldJobsKeepsTheNewestEntries(t *testing.T) {
 	m := prepareBacklog(t, feature.Newest, withPending+"XQ.SET jobs GROUP g ACKWAIT 600000\nXACK jobs g 9000 19900 19901\nXQ.SET jobs MAXLEN 100")
 	if steps := len(m.allLogged()); steps < 5 {
@@ -293,6 +241,181 @@ func TestProducersCannotOutrunDeferredRetention(t *testing.T) {
 	if got := m.jobs().Len(); got > 1100 {
 		t.Errorf("the stream has %d entries without maintenance, want at most 1100", got)
 	}
+}
+
+func TestProducerIsNotRefusedForFinishedJobs(t *testing.T) {
+	for _, row := range []struct {
+		retention    string
+		held, others int
+	}{
+		{"MAXLEN 1000 REFUSE 1500", 1, 0},
+		{"MAXLEN 100 REFUSE 120", 20, 0},
+		{"MAXLEN 100 REFUSE 101", 1, 40},
+		{"MAXLEN 1000 REFUSE 1001 ACKED", 900, 0},
+		{"MAXLEN 0 REFUSE 100 ACKED", 1, 40},
+	} {
+		m := queueWith(t, feature.Newest, "", strings.Repeat("a", row.held))
+		for i := range row.others {
+			m.expect(t, fmt.Sprint("XGROUP CREATE jobs h", i, " 9000000000000"))
+		}
+		m.expect(t, "ALL c\nXQ.SET jobs "+row.retention)
+
+		for range 2000 {
+			if reply := m.do("XADD", "jobs", "*", "k", "v"); strings.HasPrefix(reply, "-") {
+				t.Fatalf("%+v: got %s at %d entries", row, reply, m.jobs().Len())
+			}
+			m.do("XACK", "jobs", "g", runLine(t, m, "R c"))
+		}
+	}
+}
+
+func TestStreamThatWasFullBeforeAnUpgradeRecovers(t *testing.T) {
+	m := queueWith(t, feature.TrimAtRefuse-1, "", "abcd")
+	m.expect(t, "ALL c\nXQ.NACK jobs g c FATAL IDS 2 1 2\nXACK jobs g 3 4\nXQ.SET jobs MAXLEN 2 REFUSE 4\n~\nXADD jobs 5 k e => -FULL\n~\nXLEN jobs => 4")
+
+	m.setLevel(feature.TrimAtRefuse)
+	m.expect(t, "XADD jobs 5 k e => -FULL\n~\nXADD jobs 5 k e => 5-0")
+}
+
+// Each story begins with the plain group g, and the entries 1 to 6.
+func TestGroupCountsTheEntriesThatItHasMissed(t *testing.T) {
+	const read = "XREADGROUP GROUP g c COUNT 3 STREAMS jobs >\n"
+	const queue = "XGROUP CREATE jobs q 0\nXQ.SET jobs GROUP q ACKWAIT 900000\nXREADGROUP GROUP q c STREAMS jobs >\nXACK jobs q 2 3 4 5 6\n"
+	for lines, want := range map[string]int{
+		"XQ.SET jobs MAXLEN 2": 4,
+		"XQ.SET jobs MAXLEN 6\nXADD jobs 7 k v\nXADD jobs 8 k v":                 2,
+		"XQ.SET jobs MAXBYTES 1":                                                 6,
+		read + "XACK jobs g 1\nXQ.SET jobs MAXAGE 1":                             5,
+		read + "XACK jobs g 1 2 3\nXQ.SET jobs MAXLEN 3":                         0,
+		"XGROUP SETID jobs g 3\nXQ.SET jobs MAXLEN 3":                            0,
+		"XGROUP SETID jobs g $\nXQ.SET jobs MAXAGE 1":                            0,
+		"XQ.SET jobs MAXLEN 2 ACKED":                                             0,
+		"XQ.SET jobs MAXLEN 6\nXTRIM jobs MAXLEN 1":                              0,
+		queue + read + "XACK jobs g 2\nXQ.SET jobs MAXLEN 1":                     3,
+		"XQ.SET jobs MAXLEN 2\n~\nXGROUP DESTROY jobs g\nXGROUP CREATE jobs g 0": 0,
+	} {
+		for _, packs := range []bool{false, true} {
+			m := queueWith(t, feature.Newest, "", "abcdef")
+			if packs {
+				m.packer = commandstest.NewPacker(1)
+				m.offloadJobs(1)
+			}
+			m.expect(t, "XQ.SET jobs GROUP g")
+			m.expectChecked(t, fmt.Sprintf("%s\n~\nXQ.INFO jobs g => \"missed\", %d]", lines, want))
+		}
+	}
+}
+
+func TestMissedEntriesAreRecentForAnHour(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		m := queueWith(t, feature.Newest, "", "abc")
+		want := func(total, recent uint64) {
+			t.Helper()
+			if got := m.jobs().Group([]byte("g")).Tally().Missed; got.Total != total || got.Recent != recent {
+				t.Errorf("got %+v, want %d in all and %d recent", got, total, recent)
+			}
+			if restarts {
+				m.restore(t)
+			}
+		}
+
+		m.expect(t, "XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 2\nPASS 0\nPASS 3000000\nXADD jobs 4 k v\nPASS 3000000")
+		want(2, 2)
+		m.expect(t, "XQ.SET jobs\nPASS 0\nPASS 600000")
+		want(2, 0)
+	}
+}
+
+func TestAddLeavesManyPlainGroupsToMaintenance(t *testing.T) {
+	for level, want := range map[uint32]string{feature.MissedEntries - 1: "2", feature.MissedEntries: "3"} {
+		m := queueWith(t, level, "", "ab")
+		for i := range 100 {
+			m.expect(t, fmt.Sprint("XGROUP CREATE jobs h", i, " 0"))
+		}
+		m.expect(t, "XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 2\n~\nXADD jobs 3 k c\nXLEN jobs => "+want+"\n~\nXLEN jobs => 2")
+	}
+}
+
+// coldJobs returns a queue of 3,000 cold jobs of 1 KB. One in parkEvery is parked, and the others are finished.
+func coldJobs(t *testing.T, parkEvery int) *queueMachine {
+	m := queueWith(t, feature.Newest, "", "")
+	for i := range 3000 {
+		m.finishJob(t, i%parkEvery == 0)
+	}
+	m.packer = commandstest.NewPacker(1)
+	m.offloadJobs(commands.BlockBytes)
+	return m
+}
+
+// finishJob adds a job of 1 KB, and acknowledges or parks it.
+func (m *queueMachine) finishJob(t *testing.T, parks bool) {
+	m.do("XADD", "jobs", "*", "f", strings.Repeat("x", 1000))
+	id := runLine(t, m, "R c")
+	if parks {
+		m.do("XQ.NACK", "jobs", "g", "c", "FATAL", "IDS", "1", id)
+	} else {
+		m.do("XACK", "jobs", "g", id)
+	}
+}
+
+func TestSweepAfterHeldJobsNeverWaitsForTheDisk(t *testing.T) {
+	for _, row := range []struct {
+		retention           string
+		parkEvery           int
+		wantLen, wantLoaded int
+	}{
+		{"MAXLEN 500", 3000, 501, 5},
+		{"MAXAGE 1", 3000, 1, 5},
+		{"MAXLEN 500", 30, 584, 120},
+		{"MAXLEN 500 REFUSE 550", 30, 500, 120},
+		{"MAXLEN 500 ACKED", 30, 500, 120},
+	} {
+		m := coldJobs(t, row.parkEvery)
+		m.now += 1000
+		m.expect(t, "XQ.SET jobs "+row.retention)
+		m.maintainWithPreloads(t)
+
+		if got := int(m.jobs().Len()); got != row.wantLen || m.packer.Loads > row.wantLoaded {
+			t.Errorf("%+v: %d entries are left after %d loads", row, got, m.packer.Loads)
+		}
+		must.OK(t, m.machine.State().Check())
+	}
+}
+
+func TestAddSweepsColdEntriesWithoutReadingThem(t *testing.T) {
+	for _, retention := range []string{"MAXLEN 3000", "MAXLEN 3000 REFUSE 3100"} {
+		t.Run(retention, func(t *testing.T) { sweepBesideProducer(t, retention) })
+	}
+}
+
+func sweepBesideProducer(t *testing.T, retention string) {
+	m := coldJobs(t, 3000)
+	m.expect(t, "XQ.SET jobs "+retention)
+	packer := m.packer
+	m.packer = nil // it would load packs at random
+
+	for range 2200 {
+		m.finishJob(t, false)
+	}
+	if got := m.jobs().Len(); got > 3200 || packer.Loads > 0 {
+		t.Errorf("%d entries are left after %d loads, want at most 3200 after none", got, packer.Loads)
+	}
+
+	// Entries arrive between the leader's loads and the step.
+	m.machine.OnWait(func(func()) { t.Error("the partition waits for the disk") })
+	m.now += 600
+	step := commands.Request{Args: m.nextStep()}
+	for load := m.machine.Missing(step, m.now); load != nil; load = m.machine.Missing(step, m.now) {
+		must.OK(t, load())
+	}
+	for range 200 {
+		m.finishJob(t, false)
+	}
+	m.internal(string(bytes.Join(step.Args, []byte(" "))))
+
+	m.now += 600
+	m.maintainWithPreloads(t)
+	m.expect(t, "XLEN jobs => 3001")
 }
 
 func TestAcknowledgmentLeavesManyGroupsToMaintenance(t *testing.T) {

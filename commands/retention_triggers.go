@@ -18,9 +18,9 @@ const (
 	fullPassEvery = 1024
 )
 
-// defersTrims reports whether a stream has too many groups for a command to check.
-func defersTrims(c *Call, s *keyspace.StreamValue) bool {
-	return c.Level >= feature.DeferredTrims && s.NumGroups() > maxCheckedGroups
+// hasManyGroups reports whether a stream has too many groups for a command to check.
+func hasManyGroups(s *keyspace.StreamValue, level uint32) bool {
+	return level >= feature.DeferredTrims && s.NumGroups() > maxCheckedGroups
 }
 
 // retainAdded enforces a stream's retention policy after an entry was added.
@@ -29,16 +29,37 @@ func retainAdded(c *Call, name []byte, s *keyspace.StreamValue) {
 	if r == nil {
 		return
 	}
-	pass := retentionPass{c: c, s: s, headOnly: s.EntriesAdded()%fullPassEvery != 0}
-	switch deferred := defersTrims(c, s) && HoldersOf(s, c.Level) != NoGroups; {
-	case deferred && pass.headOnly:
+
+	if trimsAsFull(s, c.Level) { // the next XADD would fail before maintenance could run
+		if s.HasPacks() && !r.Acked {
+			retainNow(c, name, s, withoutDisk)
+		}
+		if trimsAsFull(s, c.Level) {
+			retainNow(c, name, s, everywhere)
+		}
+		return
+	}
+
+	far := headOnly
+	if s.EntriesAdded()%fullPassEvery == 0 {
+		far = withoutDisk
+	}
+	visitsGroups := c.Level >= feature.MissedEntries || HoldersOf(s, c.Level) != NoGroups
+	switch deferred := visitsGroups && hasManyGroups(s, c.Level); {
+	case deferred && far == headOnly:
 		if r.Trims() {
 			retainSoon(c, s)
 		}
-		return
-	case !deferred && r.Acked && !trimsNow(s, &trimOptions{Trim: streams.Trim{Kind: streams.TrimMaxLen, Approx: true}, refs: onlyAcked}):
-		return
+	case deferred || !r.Acked:
+		retainNow(c, name, s, far)
+	case trimsNow(s, &trimOptions{Trim: streams.Trim{Kind: streams.TrimMaxLen, Approx: true}, refs: onlyAcked}):
+		retainNow(c, name, s, everywhere)
 	}
+}
+
+// retainNow runs the first step of a pass within a command.
+func retainNow(c *Call, name []byte, s *keyspace.StreamValue, far reach) {
+	pass := retentionPass{c: c, s: s, reach: far, full: trimsAsFull(s, c.Level)}
 	pass.run(name)
 	if !pass.rest.IsZero() {
 		s.RequestMaintenance(c.Now)
@@ -50,7 +71,7 @@ func retainLater(c *Call, s *keyspace.StreamValue) {
 	pruneNamesLater(c, s)
 	switch {
 	case s.Retention() == nil:
-	case defersTrims(c, s):
+	case hasManyGroups(s, c.Level):
 		retainSoon(c, s)
 	default:
 		s.RequestRetention(c.Now)
@@ -72,7 +93,7 @@ func dropAcked(c *Call, name []byte, s *keyspace.StreamValue, ids []streams.ID) 
 	if len(ids) == 0 || HoldersOf(s, c.Level) == NoGroups {
 		return
 	}
-	if !r.Acked || defersTrims(c, s) {
+	if !r.Acked || hasManyGroups(s, c.Level) {
 		if exceedsLimits(s, s.FirstID(), c.Now) {
 			retainSoon(c, s)
 		}
@@ -82,7 +103,7 @@ func dropAcked(c *Call, name []byte, s *keyspace.StreamValue, ids []streams.ID) 
 	refs, before := newStreamRefs(s), s.Len()
 	for _, id := range ids {
 		over := exceedsLimits(s, id, c.Now)
-		if over && retainsInOrder(c, s) {
+		if over && retainsInOrder(s, c.Level) {
 			s.RequestMaintenance(c.Now)
 			return
 		}

@@ -37,6 +37,9 @@ type streamRefs struct {
 	delivered streams.ID
 	// keepsRunning makes dropBelow skip the jobs that work queues have in flight.
 	keepsRunning bool
+	// missed is set for retention, which deletes no unfinished job. dropBelow then skips work queues, and
+	// calls missed for each entry that it removes from another group.
+	missed func(*groups.Group)
 }
 
 // newStreamRefs returns the streamRefs for s. It costs one pass over the groups.
@@ -126,6 +129,9 @@ func (r *streamRefs) pendingBelow(id streams.ID) (found bool) {
 func (r *streamRefs) dropBelow(id streams.ID, limit int) (done bool) {
 	done = true
 	r.s.EachGroup(func(name string, g *groups.Group) bool {
+		if r.missed != nil && g.Policy().Queue() {
+			return true
+		}
 		lowest, some := r.nextDroppable(g, streams.MinID, id)
 		if !some {
 			return true
@@ -134,6 +140,9 @@ func (r *streamRefs) dropBelow(id streams.ID, limit int) (done bool) {
 		for ; some && limit > 0; lowest, some = r.nextDroppable(g, lowest, id) {
 			g.Ack(lowest)
 			limit--
+			if r.missed != nil {
+				r.missed(g)
+			}
 		}
 		done = !some
 		return done

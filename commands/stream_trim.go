@@ -16,7 +16,7 @@ func trimStream(c *Call, s *keyspace.StreamValue, o *trimOptions) uint64 {
 	if o.refs == keepRefs {
 		t := o.trim()
 		t.WholeBlocks = c.Level >= feature.WholeBlockTrim
-		removed := trimHead(c, s, t)
+		removed := trimHead(c, s, t).Entries
 		if removed > 0 {
 			last, _ := o.trimmedBelow(s).Prev()
 			dropParked(c, s, streams.MinID, last)
@@ -239,25 +239,30 @@ func (o *trimOptions) trim() streams.Trim {
 }
 
 // trimHead is like Stream.Trim, and calls recordTrimmed with an upper bound of the removed IDs.
-func trimHead(c *Call, s *keyspace.StreamValue, t streams.Trim) (removed uint64) {
+func trimHead(c *Call, s *keyspace.StreamValue, t streams.Trim) (trimmed streams.Span) {
+	trimmed.First = s.FirstID()
 	if s.Shard() == nil {
-		return s.Trim(t, c.Limits)
+		trimmed.Entries, trimmed.Last = s.Trim(t, c.Limits)
+		return trimmed
 	}
+
 	before := s.Len()
 	if c.Level >= feature.ColdTrimmed {
-		var last streams.ID
-		t, last = streams.TrimPacks(s.Stream, t, c.Limits)
-		recordTrimmed(c, s, last)
+		t, trimmed.Last = streams.TrimPacks(s.Stream, t, c.Limits)
+		recordTrimmed(c, s, trimmed.Last)
 	}
-	first, last := s.FirstID(), topic.Lower(s.LastID(), lastToTrim(s, t))
-	removed = s.Trim(t, c.Limits)
+
+	first, bound := s.FirstID(), topic.Lower(s.LastID(), lastToTrim(s, t))
+	removed, last := s.Trim(t, c.Limits)
 	if removed == 1 {
 		recordTrimmed(c, s, first)
 	} else if removed > 1 {
 		beforeKept, _ := cmp.Or(s.FirstID(), streams.MaxID).Prev()
-		recordTrimmed(c, s, topic.Lower(last, beforeKept))
+		recordTrimmed(c, s, topic.Lower(bound, beforeKept))
 	}
-	return before - s.Len()
+
+	trimmed.Entries, trimmed.Last = before-s.Len(), cmp.Or(last, trimmed.Last)
+	return trimmed
 }
 
 // lastToTrim returns an upper bound of the IDs that a trim may remove. It is exact if that is cheap.

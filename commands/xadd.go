@@ -190,7 +190,7 @@ func runXAdd(c *Call, o addOptions) error {
 			return nil
 		}
 	}
-	if err := checkCapacity(s); err != nil && !c.gaps().overfills(c, c.Args[1]) {
+	if err := admit(c, s); err != nil {
 		return err
 	}
 	id, err := o.id.next(s, c.Now)

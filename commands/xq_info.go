@@ -118,7 +118,7 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	if c.Level >= feature.JobRecords {
 		fields += 3
 	}
-	c.Out = wire.AppendMap(c.Out, c.Proto, fields+Yes(c.Level >= feature.Runnable))
+	c.Out = wire.AppendMap(c.Out, c.Proto, fields+Yes(c.Level >= feature.Runnable)+Yes(c.Level >= feature.MissedEntries))
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
 	appendIntField(c, "consumers", int64(g.Consumers()))
@@ -151,6 +151,9 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	}
 	if c.Level >= feature.Runnable {
 		appendIntField(c, "runnable", groups.Runnable(g, s.Stream, c.Now, int64(lag.Entries)))
+	}
+	if c.Level >= feature.MissedEntries {
+		appendIntField(c, "missed", int64(t.Missed.Total))
 	}
 }
 

@@ -336,7 +336,7 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 		old = s.Scheduled().Get(o.Name)
 	}
 	if old == nil {
-		if err := checkCapacity(s); err != nil && !c.gaps().overfills(c, c.Args[1]) {
+		if err := admit(c, s); err != nil {
 			return err // replacing a scheduled entry needs no additional capacity, but a new one does
 		}
 	}

@@ -204,7 +204,7 @@ func (a *afterOptions) resolve(c *Call, s *keyspace.StreamValue) (after []workfl
 		if g != nil && g.Policy().Queue() && g.Policy().History == 0 {
 			return nil, fmt.Errorf("ERR AFTER requires HISTORY in the work queue '%s': set it with XQ.ALTER", Quoted([]byte(a.group)))
 		}
-		if err := checkCapacity(s); err != nil && !c.gaps().overfills(c, c.Args[1]) {
+		if err := admit(c, s); err != nil {
 			return nil, err
 		}
 	}

@@ -16,12 +16,13 @@ const (
 	formatUpgraded = 4
 	formatRecords  = 5
 	formatAttempts = 6
+	formatMissed   = 7
 )
 
 // formatLevels has the feature level of each version.
 var formatLevels = [...]uint32{
 	formatPlain: feature.First, formatQueue: feature.Queues, formatRules: feature.Rules, formatUpgraded: feature.UpgradedRules,
-	formatRecords: feature.JobRecords, formatAttempts: feature.Attempts,
+	formatRecords: feature.JobRecords, formatAttempts: feature.Attempts, formatMissed: feature.MissedEntries,
 }
 
 // Kinds of blocks.
@@ -46,6 +47,8 @@ func (g *Group) NeedsLevel2() bool {
 // format returns the lowest version that can represent the group.
 func (g *Group) format() byte {
 	switch {
+	case g.tally.Missed != Missed{}:
+		return formatMissed
 	case g.records.attemptsSize() > 0:
 		return formatAttempts
 	case g.Policy().History|g.Policy().HistoryBytes != 0 || g.records.count() > 0:
@@ -71,6 +74,9 @@ func laterFields(version byte, t *Tally, p *Policy, hasRules *bool) (all []any) 
 	}
 	if version >= formatRecords {
 		all = append(all, &p.History, &p.HistoryBytes)
+	}
+	if version >= formatMissed {
+		all = append(all, &t.Missed.Total, &t.Missed.Recent, &t.Missed.At)
 	}
 	return all
 }

@@ -95,11 +95,18 @@ func queueSample() *groups.Group {
 	return g
 }
 
+func missedSample() *groups.Group {
+	g := sample()
+	g.Tally().Missed = groups.Missed{Total: 300, Recent: 7, At: 1_700_000_000_000}
+	return g
+}
+
 // TestGolden pins the snapshot format: every later version must read it.
 func TestGolden(t *testing.T) {
 	for path, g := range map[string]*groups.Group{
 		"testdata/group_v1.golden": sample(), "testdata/group_v2.golden": queueSample(), "testdata/group_v3.golden": sampleStepper().g,
 		"testdata/group_v4.golden": upgradedStepper().g, "testdata/group_v6.golden": attemptsSample(),
+		"testdata/group_v7.golden": missedSample(),
 	} {
 		t.Run(path, func(t *testing.T) { compareGolden(t, path, g) })
 	}

@@ -83,7 +83,8 @@
 // are varints; s marks signed (zigzag) ones. Equal states produce equal blocks.
 //
 //	header:    version (byte, 1; 2 for work queues; 3 for delivery rules; 4 for upgraded rules or parked
-//	           entries; 5 for records; 6 for attempts), last-delivered ms, seq, entries-read s, next order,
+//	           entries; 5 for records; 6 for attempts; 7 for missed entries),
+//	           last-delivered ms, seq, entries-read s, next order,
 //	           next consumer, number of consumers, number of pending entries
 //	           version 2 continues: deliveries, redeliveries, acked, dead; ackwait, first and
 //	           longest backoff, max deliveries, max in flight, consumeridle, groupidle;
@@ -95,6 +96,8 @@
 //	           version 4 has further fields in Rules.fields
 //	           version 5 has, before Rules.fields: history, historybytes, the number of records,
 //	           and unless that is 0, the ID at which the check of names continues
+//	           version 7 has, after historybytes: the total of missed entries, the recent ones,
+//	           and the time of the last
 //	consumers: kind (byte, 1), then each: length of the name, name, ID, seen time s, active time s
 //	pending:   kind (byte, 2), then each: ms delta, seq (a delta if the ms is unchanged), owner,
 //	           time delta s, count s, order delta s; deltas are relative to the previous entry,

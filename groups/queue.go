@@ -76,6 +76,7 @@ type Tally struct {
 	Expired      uint64 // the subset of Dead that EXPIRE has caused
 	Skipped      uint64 // entries that the filter has rejected
 	Epoch        uint64 // how often a consumer has become the owner, with EXCLUSIVE
+	Missed       Missed
 }
 
 // Tally returns the counters, which the commands update.

@@ -162,6 +162,15 @@ func LastExamined(g *Group) streams.ID { return g.last }
 // Done reports whether the group has delivered an entry ahead of its last-delivered ID, or has made it pending.
 func (r *Rules) Done(id streams.ID) bool { return r != nil && !r.g.last.Less(id) && !r.ahead.has(id) }
 
+// AllDone reports whether Done is true for every entry in [from, to].
+func (r *Rules) AllDone(from, to streams.ID) bool {
+	if r == nil || r.g.last.Less(to) {
+		return false
+	}
+	next, _, _, some := r.ahead.next(from)
+	return !some || to.Less(next)
+}
+
 // MaySkip reports whether Skip may be called.
 func (r *Rules) MaySkip(now int64) bool {
 	return r.filter != nil && r.g.subs == nil && r.ahead.empty() && !r.Paused(now)

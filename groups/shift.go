@@ -9,6 +9,7 @@ func (g *Group) Shift(ms int64) {
 	g.pel = g.pel.shifted(by)
 	g.ForgetGone()
 	g.since, g.seen = by.of(g.since), by.of(g.seen)
+	g.tally.Missed.At = by.of(g.tally.Missed.At)
 	g.timeouts, g.runs, g.returns = nil, nil, nil
 	g.changed(streams.MinID, streams.MaxID)
 	for _, id := range g.consumerIDs() {

@@ -20,7 +20,8 @@ import (
 //	version   byte: 1; 2 for a stream with a producers section; 3 for one with anything
 //	          that version 0.1.0 cannot read; 4 for a stream with delivery rules; 5 for one
 //	          with anything that version 0.4.0 cannot read; 6 likewise for version 0.5.0,
-//	          7 for version 0.6.0, 8 for version 0.7.0, and 9 for version 0.8.0
+//	          7 for version 0.6.0, 8 for version 0.7.0, 9 for version 0.8.0, and 10 for
+//	          version 0.9.0
 //	sections  as in a snapshot, from the key's own section on, each as kind (byte),
 //	          length (varint), body. Database, name, deadline and version are empty
 //	checksum  CRC-64 (ECMA) of all preceding bytes, 8 bytes, little endian
@@ -33,7 +34,7 @@ const (
 )
 
 // dumpLevels has the feature level of each version.
-var dumpLevels = []uint32{dumpVersion: feature.First, dumpWithIDMP: feature.First, 3: feature.Queues, 4: feature.Rules, 5: feature.UpgradedRules, 6: feature.ClockStep, 7: feature.JobNames, 8: feature.BoundedSteps, 9: feature.ScheduleDedup}
+var dumpLevels = []uint32{dumpVersion: feature.First, dumpWithIDMP: feature.First, 3: feature.Queues, 4: feature.Rules, 5: feature.UpgradedRules, 6: feature.ClockStep, 7: feature.JobNames, 8: feature.BoundedSteps, 9: feature.ScheduleDedup, 10: feature.MissedEntries}
 
 var (
 	// ErrNotADump is returned by ParseDump for input in another format or version, and for corrupt input.

@@ -217,6 +217,13 @@ func TestGoldenDumpWithTrimmedJobs(t *testing.T) {
 	compareDump(t, "testdata/dump-8.golden", goldenTrimmed(), 8)
 }
 
+func TestGoldenDumpWithMissedEntries(t *testing.T) {
+	st, g := keyspace.New(1), groups.New(streams.ID{Ms: 5}, 1)
+	g.Tally().Missed.Add(7, 1000)
+	st.DB(0).PutStream(b("jobs")).CreateGroup(b("g"), g)
+	compareDump(t, "testdata/dump-10.golden", st, 10)
+}
+
 func compareDump(t *testing.T, path string, st *keyspace.State, level uint32) {
 	k, _ := st.DB(0).Get(b("jobs"), 0)
 	if *update {

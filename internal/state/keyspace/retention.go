@@ -158,11 +158,14 @@ func (s *StreamValue) ClearMaintenanceRequest() {
 }
 
 // initialMaintenance returns when a restored stream first needs maintenance: 1 (immediately) if retention may have work in it, or it
-// has an index, names of jobs, or a group with delivery rules, records or an idle limit, and otherwise 0 (never).
+// has an index, names of jobs, or a group with delivery rules, records, an idle limit or recently missed entries,
+// and otherwise 0 (never).
 func (s *StreamValue) initialMaintenance() int64 {
 	r := s.retention
 	mayTrim := r != nil && (r.Acked || r.MaxAge >= 0 || r.MaxLen >= 0 && s.Len() > uint64(r.MaxLen) || r.MaxBytes >= 0 && s.EntryBytes() > r.MaxBytes)
-	expires := func(g *heldGroup) bool { return g.group.Policy().LongestAway() > 0 || g.group.History().Bytes > 0 }
+	expires := func(g *heldGroup) bool {
+		return g.group.Policy().LongestAway() > 0 || g.group.History().Bytes > 0 || g.group.Tally().Missed.Recent > 0
+	}
 	if mayTrim || !s.trimmedBelow.IsZero() || s.index != nil || s.names.Len() > 0 || s.HasRules() || slices.ContainsFunc(s.groups, expires) {
 		return 1
 	}

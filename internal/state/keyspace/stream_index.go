@@ -38,25 +38,37 @@ func (s *StreamValue) unindexIf(deleted bool, id streams.ID) bool {
 
 // DropPack is streams.Stream.DropPack.
 func (s *StreamValue) DropPack(first streams.ID) {
-	last := s.PacksBetween(first, first)[0].Last
+	s.unindexRange(first, s.PacksBetween(first, first)[0].Last)
+	s.Stream.DropPack(first)
+}
+
+func (s *StreamValue) unindexRange(first, last streams.ID) {
 	if s.index != nil {
 		s.index.RemoveRange(first, last)
 	}
 	s.noteDeleted(first, last)
-	s.Stream.DropPack(first)
 }
 
-// Trim is streams.Stream.Trim. It also covers a preceding streams.TrimPacks.
-func (s *StreamValue) Trim(t streams.Trim, lim streams.Limits) (removed uint64) {
-	removed = s.Stream.Trim(t, lim)
+// Trim is streams.TrimHead. It also covers a preceding streams.TrimPacks.
+func (s *StreamValue) Trim(t streams.Trim, lim streams.Limits) (removed uint64, last streams.ID) {
+	removed, last = streams.TrimHead(s.Stream, t, lim)
 	if s.index != nil {
-		last := streams.MaxID
+		beforeKept := streams.MaxID
 		if s.Len() > 0 {
-			last, _ = s.FirstID().Prev()
+			beforeKept, _ = s.FirstID().Prev()
 		}
-		s.index.RemoveRange(streams.MinID, last)
+		s.index.RemoveRange(streams.MinID, beforeKept)
 	}
-	return removed
+	return removed, last
+}
+
+// TrimWholePacks is streams.TrimWholePacks.
+func (s *StreamValue) TrimWholePacks(t streams.Trim, p streams.TrimRange, whole streams.WholePacks) streams.WholeTrim {
+	result := streams.TrimWholePacks(s.Stream, t, p, whole)
+	for _, span := range result.Removed {
+		s.unindexRange(span.First, span.Last)
+	}
+	return result
 }
 
 // TrimPart is streams.TrimPart.
