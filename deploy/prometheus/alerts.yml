@@ -41,6 +41,8 @@ groups:
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_deliveries_total * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_redeliveries
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_redeliveries_total * on (job, instance) group_left (cluster_id) millrace:node)
+      - record: millrace:group_missed
+        expr: max by (job, cluster_id, db, stream, group) (millrace_group_missed_total * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_dead_letters
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_dead_letters_total * on (job, instance) group_left (cluster_id) millrace:node)
 
@@ -248,6 +250,12 @@ groups:
         annotations:
           summary: "group {{ $labels.group }} holds stream {{ $labels.stream }} beyond its retention limit"
           action: Retention keeps unfinished jobs, so the stream grows. Start or add workers, and retry parked jobs. REFUSE limits the backlog. EXPIRE with DEADLETTER moves old jobs to a dead-letter queue. If the group is abandoned, delete it.
+      - alert: MillraceEntriesMissed # also during a pause, because the entries are gone
+        expr: increase(millrace:group_missed[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "retention deleted entries of stream {{ $labels.stream }} before group {{ $labels.group }} had finished them"
+          action: Start or add consumers, or raise the limit. To keep such entries, add ACKED to the stream's retention. If the group is abandoned, delete it.
       - alert: MillraceDeadLetters
         expr: increase(millrace:group_dead_letters[10m]) > 0 unless last_over_time(millrace:group_paused[3m]) == 1
         labels: {severity: warning}

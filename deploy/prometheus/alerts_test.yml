@@ -204,6 +204,23 @@ tests:
               action: Retention keeps unfinished jobs, so the stream grows. Start or add workers, and retry parked jobs. REFUSE limits the backlog. EXPIRE with DEADLETTER moves old jobs to a dead-letter queue. If the group is abandoned, delete it.
       - {eval_time: 12m, alertname: MillraceRetentionHeld, exp_alerts: []}
 
+  - name: a group that misses entries is named, also during a pause
+    interval: 15s
+    input_series:
+      - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x80}
+      - {series: 'millrace_group_paused{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 1x80}
+      - {series: 'millrace_group_missed_total{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 7x8 107x72}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: MillraceEntriesMissed, exp_alerts: []}
+      - eval_time: 4m
+        alertname: MillraceEntriesMissed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: millrace, cluster_id: a, db: db0, stream: jobs, group: crew}
+            exp_annotations:
+              summary: retention deleted entries of stream jobs before group crew had finished them
+              action: Start or add consumers, or raise the limit. To keep such entries, add ACKED to the stream's retention. If the group is abandoned, delete it.
+      - {eval_time: 15m, alertname: MillraceEntriesMissed, exp_alerts: []}
+
   - name: a long job raises alerts only beyond ACKWAIT
     interval: 15s
     input_series:

@@ -148,6 +148,7 @@ type Done struct {
 	Redeliveries uint64 // deliveries of pending entries
 	Acknowledged uint64
 	Dead         uint64 // dead-lettered entries
+	Missed       uint64 // entries that retention has deleted too early, at most
 }
 
 // Queue describes a group as a work queue.

@@ -128,6 +128,7 @@ func (g *Group) add(o *Group) {
 	g.Done.Redeliveries += o.Done.Redeliveries
 	g.Done.Acknowledged += o.Done.Acknowledged
 	g.Done.Dead += o.Done.Dead
+	g.Done.Missed += o.Done.Missed
 	g.Queue.InFlight += o.Queue.InFlight
 	g.Queue.Held += o.Queue.Held
 	g.Queue.Waiting += o.Queue.Waiting

@@ -41,8 +41,12 @@ type GroupWarning struct {
 	// AwaitsMemory is set if the stream's index for COMPACTBY cannot grow, because memory is nearly full.
 	// With a group, it concerns that group's sub-queues.
 	AwaitsMemory bool `json:"awaits_memory,omitempty"`
-	// FullBy is REFUSE or REFUSEBYTES, if the stream has reached it and nothing will delete an entry. It needs no group.
+	// FullBy is REFUSE or REFUSEBYTES, if the stream has reached it. With a group, the cause is that
+	// group's unfinished entries. Without one, no limit deletes the stream's entries.
 	FullBy string `json:"full_by,omitempty"`
+	// Missed is an upper bound on the entries that retention has deleted before the group had finished
+	// them, since the last hour in which it deleted none.
+	Missed uint64 `json:"missed,omitempty"`
 	// FiltersChanges is the COMPACTBY field, if the group filters on another one.
 	FiltersChanges display.Text `json:"filters_changes,omitempty"`
 }
@@ -55,6 +59,7 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		to.Parked += from.Parked
 		to.Blocked += from.Blocked
 		to.Awaiting += from.Awaiting
+		to.Missed += from.Missed
 		if to.Circling == "" {
 			to.Circling, to.CirclingError = from.Circling, from.CirclingError
 		}

@@ -123,6 +123,7 @@ var ofGroups = []metric[stats.Group]{
 	{"millrace_group_redeliveries_total", "Pending entries redelivered.", counter, func(g *stats.Group) float64 { return float64(g.Done.Redeliveries) }},
 	{"millrace_group_acknowledged_total", "Entries acknowledged.", counter, func(g *stats.Group) float64 { return float64(g.Done.Acknowledged) }},
 	{"millrace_group_dead_letters_total", "Entries moved to the dead-letter queue.", counter, func(g *stats.Group) float64 { return float64(g.Done.Dead) }},
+	{"millrace_group_missed_total", "Entries that retention deleted before the group had finished them; an upper bound.", counter, func(g *stats.Group) float64 { return float64(g.Done.Missed) }},
 	{"millrace_group_expired_total", "Dead letters that EXPIRE has caused.", counter, func(g *stats.Group) float64 { return float64(g.Rules.Expired) }},
 	{"millrace_group_skipped_total", "Entries that did not match the group's FILTER.", counter, func(g *stats.Group) float64 { return float64(g.Rules.Skipped) }},
 	{"millrace_group_paused", "1 while the group is paused.", gauge, func(g *stats.Group) float64 { return oneIf(g.Rules.Paused) }},

@@ -102,6 +102,12 @@ var checks = []check{
 	{"archive-late", warning, (*Report).checkArchiveLag},
 	{StandbyLate, warning, (*Report).checkStandbyLag},
 	{"operation-stalled", warning, (*Report).checkPartitions},
+	{"stream-full", warning, (*Report).checkFullStreams},
+	{"entries-missed", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.Missed > 0, "has missed up to "+display.Count(int(w.Missed), "entry", "entries")+": retention deleted what it had not finished",
+			"Start or add consumers, or raise the limit. To keep such entries, use XQ.ALTER to add ACKED. If the group is abandoned, delete it. "+
+				"This warning ends an hour after the last such deletion.")
+	})},
 	{Late, bad, (*Report).checkLateGroups},
 	{"jobs-time-out", warning, (*Report).checkTimeouts},
 	{"jobs-returned", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
@@ -128,7 +134,6 @@ var checks = []check{
 	{"retention-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs", HeldAdvice)
 	})},
-	{"stream-full", warning, (*Report).checkFullStreams},
 	{"retention-blocked", warning, (*Report).checkBlockedRetention},
 	{"age-limits-stalled", warning, (*Report).checkStalledAgeLimits},
 	{"compaction-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {

@@ -234,8 +234,14 @@ func TestFindings(t *testing.T) {
 		{"indexing-waits", "s / g waits for memory to sort its backlog", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", AwaitsMemory: true}}
 		}, none},
-		{"stream-full", "s rejects new entries, because it has reached REFUSE and nothing deletes its finished ones", func(r shop) {
+		{"stream-full", "s is full and rejects new entries: it has reached REFUSE, and retention deletes none of its entries", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", FullBy: "REFUSE"}}
+		}, none},
+		{"stream-full", "s is full and rejects new entries: it has reached REFUSE, and group g has not finished its entries", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", FullBy: "REFUSE"}}
+		}, none},
+		{"entries-missed", "s / g has missed up to 100 entries: retention deleted what it had not finished", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Missed: 100}}
 		}, none},
 		{"retention-held", "s / g holds its stream beyond MAXLEN, because retention keeps unfinished jobs", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", HeldLimit: "MAXLEN"}}

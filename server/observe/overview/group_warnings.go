@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -39,15 +40,23 @@ func (r *Report) checkBlockedRetention() {
 
 func (r *Report) checkFullStreams() {
 	for _, w := range r.GroupWarnings {
-		if w.FullBy == "" || w.RetentionBlockedBy != "" { // that warning names the cause
+		f := Finding{About: w.Stream.Short(), Database: w.Database, Stream: w.Stream, Group: w.Group}
+		f.Says = "is full and rejects new entries: it has reached " + w.FullBy
+		switch {
+		case w.FullBy == "":
 			continue
+		case w.Group == "":
+			f.Says += ", and retention deletes none of its entries"
+			f.More = "Use XQ.ALTER to raise " + w.FullBy + ". For a queue, set MAXLEN 0 ACKED instead, which deletes the entries that all groups have acknowledged. " +
+				"On a compacted stream, that would delete every key."
+		case w.Parked > 0:
+			f.Says += ", and group " + w.Group.Short() + " has unfinished jobs, " + display.Count(w.Parked, "of which is", "of which are") + " parked"
+			f.More = "Retry or cancel the parked jobs, start workers for the others, or use XQ.ALTER to raise " + w.FullBy + "."
+		default:
+			f.Says += ", and group " + w.Group.Short() + " has not finished its entries"
+			f.More = "Start or add consumers, or use XQ.ALTER to raise " + w.FullBy + ". If the group is abandoned, delete it."
 		}
-		r.add(Finding{
-			About: w.Stream.Short(), Database: w.Database, Stream: w.Stream,
-			Says: "rejects new entries, because it has reached " + w.FullBy + " and nothing deletes its finished ones",
-			More: "Use XQ.ALTER to raise " + w.FullBy + ". For a queue, set MAXLEN 0 ACKED instead, which deletes the entries that all groups have acknowledged. " +
-				"On a compacted stream, that would delete every key.",
-		})
+		r.add(f)
 	}
 }
 

@@ -25,7 +25,7 @@ func heldLimit(v *commands.View, s *keyspace.StreamValue, g *groups.Group) strin
 		}
 		return exceededLimit(s, whole, s.FirstID())
 	}
-	jobs := min(lagBound(s, g), s.MaxPartAfter(g.LastID()).Entries) + uint64(g.Len())
+	jobs := unfinishedBound(s, g)
 	backlog := streams.Part{Entries: jobs, Bytes: int64(float64(whole.Bytes) * float64(jobs) / float64(whole.Entries))}
 	_, oldest := commands.NextUnread(s.Stream, g)
 	return exceededLimit(s, backlog, oldest)
@@ -42,4 +42,36 @@ func exceededLimit(s *keyspace.StreamValue, p streams.Part, oldest streams.ID) s
 		return "MAXAGE"
 	}
 	return ""
+}
+
+// fullBy returns GroupWarning.FullBy, and the group that is the cause, or "". It returns no option if
+// maintenance is about to make room.
+func fullBy(s *keyspace.StreamValue) (option, group string) {
+	option = commands.RefusedBy(s)
+	if option == "" {
+		return "", ""
+	}
+
+	most := uint64(0)
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		if n := unfinishedBound(s, g); n > most {
+			most, group = n, name
+		}
+		return true
+	})
+
+	// Within its limits, a stream shrinks only if workers delete their jobs.
+	exceeds := exceededLimit(s, streams.Part{Entries: s.Len(), Bytes: s.EntryBytes()}, s.FirstID()) != ""
+	switch {
+	case most > 0 && (exceeds || most > s.Len()/2):
+		return option, group
+	case exceeds && s.NumGroups() > 0:
+		return "", ""
+	}
+	return option, ""
+}
+
+// unfinishedBound returns an upper bound on the entries that a group has not finished. It reads no pack.
+func unfinishedBound(s *keyspace.StreamValue, g *groups.Group) uint64 {
+	return min(lagBound(s, g), s.MaxPartAfter(g.LastID()).Entries) + uint64(g.Len())
 }

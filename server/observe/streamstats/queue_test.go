@@ -2,6 +2,8 @@ package streamstats_test
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -90,23 +92,28 @@ func TestRetentionThatCannotTakeEffectIsReported(t *testing.T) {
 	}
 }
 
-func TestStreamThatStaysFullIsReported(t *testing.T) {
+func TestFullStreamIsReportedWithItsCause(t *testing.T) {
 	const finished = "\nALL c\nXACK jobs g 1 2\n~"
 	for lines, want := range map[string]string{
-		"XQ.SET jobs REFUSE 2":                                       "",
-		"XQ.SET jobs REFUSE 2\nALL c":                                "",
-		"XQ.SET jobs REFUSE 3" + finished:                            "",
-		"XQ.SET jobs REFUSE 2 MAXLEN 0 ACKED" + finished:             "",
-		"XQ.SET jobs REFUSE 2 MAXAGE 9000000000000" + finished:       "",
-		"XQ.SET jobs REFUSE 2" + finished:                            "REFUSE",
-		"XQ.SET jobs REFUSEBYTES 1 MAXLEN 9" + finished:              "REFUSEBYTES",
-		"XQ.SET jobs REFUSE 2 COMPACTBY k\nXGROUP DESTROY jobs g\n~": "REFUSE",
+		"XQ.SET jobs REFUSE 2":                                                   "REFUSE g",
+		"XQ.SET jobs REFUSE 2\nALL c":                                            "REFUSE g",
+		"XQ.SET jobs REFUSE 2\nALL c\nXACK jobs g 1":                             "REFUSE",
+		"XQ.SET jobs REFUSE 2 MAXLEN 1\nALL c\nXQ.NACK jobs g c FATAL IDS 2 1 2": "REFUSE g",
+		"XQ.SET jobs REFUSE 2 MAXLEN 1\nALL c\nXACK jobs g 1 2":                  "",
+		"XQ.SET jobs REFUSE 3" + finished:                                        "",
+		"XQ.SET jobs REFUSE 2 MAXLEN 0 ACKED" + finished:                         "",
+		"XQ.SET jobs REFUSE 2 MAXAGE 9000000000000" + finished:                   "REFUSE",
+		"XQ.SET jobs REFUSE 2" + finished:                                        "REFUSE",
+		"XQ.SET jobs REFUSEBYTES 1 MAXLEN 9" + finished:                          "REFUSEBYTES",
+		"XQ.SET jobs REFUSE 2 COMPACTBY k\nXGROUP DESTROY jobs g\n~":             "REFUSE",
 	} {
 		m := queueWith(t, feature.Newest, "", "ab")
 		m.expect(t, lines)
 		got := ""
 		for _, w := range (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, FixedLimits: true, MayLag: aMinute}) {
-			got += w.FullBy
+			if w.FullBy != "" {
+				got += strings.TrimSpace(w.FullBy + " " + string(w.Group))
+			}
 		}
 		if got != want {
 			t.Errorf("%q: full by %q, want %q", lines, got, want)
@@ -136,6 +143,18 @@ func TestAgeLimitsThatCannotTakeEffectAreReported(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%q: %q are stalled, want %q", lines, got, want)
+		}
+	}
+}
+
+func TestGroupThatHasMissedEntriesIsReportedForAnHour(t *testing.T) {
+	m := queueWith(t, feature.Newest, "", "abcd")
+	m.expect(t, "XQ.SET jobs GROUP g\nXQ.SET jobs MAXLEN 1")
+	for _, want := range [][]stats.GroupWarning{{{Stream: "jobs", Group: "g", Missed: 3}}, nil} {
+		m.now += 3_600_000
+		m.expect(t, "~")
+		if got := (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, FixedLimits: true, MayLag: aMinute}); !slices.Equal(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
 }

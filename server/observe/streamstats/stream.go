@@ -225,7 +225,7 @@ func ascendUnparked(g *groups.Group, fn func(groups.Pending) bool) {
 
 func done(g *groups.Group) stats.Done {
 	t := g.Tally()
-	return stats.Done{Deliveries: t.Deliveries, Redeliveries: t.Redeliveries, Acknowledged: t.Acked, Dead: t.Dead}
+	return stats.Done{Deliveries: t.Deliveries, Redeliveries: t.Redeliveries, Acknowledged: t.Acked, Dead: t.Dead, Missed: t.Missed.Total}
 }
 
 // entryAge returns the age of an entry, 0 if its ID is not a time.

@@ -15,7 +15,7 @@ import (
 // maxGroupWarnings limits the groups that GroupWarnings returns.
 const maxGroupWarnings = 100
 
-// GroupWarnings returns the first groups that have parked or blocked jobs, need a higher feature level, or hinder
+// GroupWarnings returns the first groups that have parked, blocked or missed jobs, need a higher feature level, or hinder
 // retention, UNIQUEBY or COMPACTBY, and the streams whose retention deletes everything or nothing.
 func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) {
 	last := stats.GroupWarning{Database: keyspace.MaxDatabases} // later streams are not needed
@@ -57,13 +57,16 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 	}
 	report("", stats.GroupWarning{
 		RetentionBlockedBy: retentionBlockedBy(s),
-		FullBy:             fullBy(s),
 		StalledAgeLimits:   strings.Join(stalledAgeLimits(s), " "),
 		AwaitsMemory:       commands.IndexAwaitsMemory(s, maxBacklog),
 	})
+	if option, group := fullBy(s); option != "" {
+		report(group, stats.GroupWarning{FullBy: option})
+	}
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		w := stats.GroupWarning{
 			Parked:       g.Parked(),
+			Missed:       g.Tally().Missed.Recent,
 			HeldLimit:    heldLimit(z.view, s, g),
 			ReordersKey:  reorderedKey(s, g.Policy()),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
@@ -140,28 +143,4 @@ func willExceed(s *keyspace.StreamValue, r *keyspace.Retention) bool {
 	tooLong := r.MaxLen >= 0 && s.Len() > uint64(r.MaxLen)
 	tooLarge := r.MaxBytes >= 0 && s.EntryBytes() > r.MaxBytes
 	return tooLong || tooLarge || (r.MaxAge >= 0 && s.Len() > 0)
-}
-
-// fullBy returns GroupWarning.FullBy. The settings alone do not tell, because workers may delete their jobs.
-func fullBy(s *keyspace.StreamValue) string {
-	option := commands.RefusedBy(s)
-	if option == "" || willExceed(s, s.Retention()) || !isSettled(s) {
-		return ""
-	}
-	return option
-}
-
-// isSettled reports whether the groups and compaction have finished with all entries. Otherwise, or if a
-// stream has neither, a full stream is ordinary backpressure.
-func isSettled(s *keyspace.StreamValue) bool {
-	settled := s.NumGroups() > 0
-	if x := s.Index(); x != nil && x.Compacts {
-		n := x.Stats(s.Stream)
-		settled = n.Replaced+n.Tombstones+n.Unindexed == 0
-	}
-	s.EachGroup(func(_ string, g *groups.Group) bool {
-		settled = settled && g.Len() == 0 && lagBound(s, g) == 0
-		return settled
-	})
-	return settled
 }
