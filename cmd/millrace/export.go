@@ -21,6 +21,7 @@ type exportCommand struct {
 	cmd           *cobra.Command
 	from, to      string
 	match, reader string
+	leaveOut      bool
 	node          connection
 }
 
@@ -32,8 +33,9 @@ func newExport() *cobra.Command {
 		Long: "Export a consistent point-in-time copy of a running node's keys to an RDB file, which Redis or Valkey loads at\n" +
 			"startup. If the file name ends in .jsonl, write JSON Lines instead: one line per string, element and stream\n" +
 			"entry. With --from, read the keys from a backup.\n\n" +
-			"Data that the format cannot represent is omitted, and counted in the output. Each partition must fit in the\n" +
-			"memory of the machine that runs this command, together with all topics except their cold entries.",
+			"Data that the format cannot represent is omitted, and counted in the output. If that includes jobs, the export\n" +
+			"fails without --leave-out. Each partition must fit in the memory of the machine that runs this command,\n" +
+			"together with all topics except their cold entries.",
 		Example: "  millrace export --addr 10.0.0.1:6379 --to dump.rdb\n  millrace export --from monday.backup --to dump.rdb --for 8.8\n" +
 			"  millrace export --match 'orders:*' --to orders.jsonl",
 		Args: noArgs,
@@ -42,7 +44,10 @@ func newExport() *cobra.Command {
 	what.Flags.StringVar(&e.to, "to", "", "output `file`: a local path, s3://bucket/prefix/file, or - for standard output")
 	what.Flags.StringVar(&e.from, "from", "", "backup `file` to read the keys from: a local path, s3://bucket/prefix/file, or - for standard input")
 	what.Flags.StringVar(&e.match, "match", "*", "export only keys that match this glob `pattern`, as in KEYS; if repeated, the last one applies")
-	what.Flags.StringVar(&e.reader, "for", "7.0", "oldest Redis `version` that must be able to load the file (5 or later), or valkey, valkey-9.1 and so on, or jsonl")
+	what.Flags.StringVar(&e.reader, "for", "", "`version` of the Redis that loads the file (5 or later), or valkey, valkey-9.1 and so on, or jsonl "+
+		"(default: any Redis from 7.0)")
+	what.Flags.BoolVar(&e.leaveOut, "leave-out", false, "omit the delayed jobs, recurring jobs and waiting workflow steps that an RDB file "+
+		"cannot hold, instead of failing")
 	addFlags(e.cmd, append([]config.FlagGroup{what, e.point.flags(), e.node.flags()}, archiveFlags("addr")...))
 	e.cmd.RunE = func(*cobra.Command, []string) error { return e.run() }
 	return e.cmd
@@ -53,7 +58,7 @@ func (e *exportCommand) run() error {
 	if err != nil {
 		return err
 	}
-	if strings.HasSuffix(e.to, ".jsonl") && !e.cmd.Flags().Changed("for") {
+	if strings.HasSuffix(e.to, ".jsonl") && e.reader == "" {
 		e.reader = "jsonl"
 	}
 	o, err := export.For(e.reader)
@@ -61,6 +66,7 @@ func (e *exportCommand) run() error {
 		return usageError{fmt.Errorf("--for %w", err)}
 	}
 	o.Match = e.match
+	o.AllJobs = !e.leaveOut
 	place, err := destinationAt(e.cmd.Context(), e.to)
 	if err != nil {
 		return err

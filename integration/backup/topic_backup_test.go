@@ -141,7 +141,7 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 		mentions(t, node.Prints(t, "lost: ", "recover", "--dir", in("old"), "--to", in("salvaged")), `of stream "orders"`)
 	})
 	t.Run("rdb", func(t *testing.T) {
-		out := node.Prints(t, ": 2 keys", "export", "--from", in("backup"), "--to", in("dump.rdb"))
+		out := node.Prints(t, ": 2 keys", "export", "--from", in("backup"), "--to", in("dump.rdb"), "--leave-out")
 		mentions(t, out, "become plain streams: 2", "XQ.SET settings: 1", "scheduled entries: 3", "which resume: 1",
 			`group "billing" of "orders" in database 0`)
 		if n := isCopy(t, redistest.Start(t, "--dir", dir)); n > 0 {

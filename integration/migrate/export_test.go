@@ -42,7 +42,7 @@ func TestExportToARedis(t *testing.T) {
 	node.MustDo(t, c, "HEXPIRE", "hash", "3600", "FIELDS", "1", "f")
 
 	file := filepath.Join(baseDir, "dump.rdb")
-	out, err := node.RunProgram(t, "export", "--addr", p.Addr, "--to", file)
+	out, err := node.RunProgram(t, "export", "--addr", p.Addr, "--to", file, "--leave-out")
 	for _, want := range []string{"1 function libraries", "field expiration times: 1", "scheduled entries: 1", `assigned to consumer "released": 1`, "users: 1"} {
 		if err != nil || !strings.Contains(out, want) {
 			t.Errorf("%q is missing: %v\n%s", want, err, out)

@@ -22,9 +22,12 @@ type Options struct {
 	NoKeys bool   // export only the function libraries
 	// For is the RDB version to write. 0 selects JSON lines instead.
 	For rdb.Version
+	// AllJobs makes the export fail if the format cannot hold a scheduled or waiting job.
+	AllJobs bool
 
-	// Valkey 9.1 changed the encoding of a few field sizes, but not the RDB version.
-	anyValkey     bool // such fields are an error
+	// Redis 8.8 and Valkey 9.1 changed the encoding of a few field sizes. A server crashes when it
+	// reads the other encoding, whatever the RDB version of the file.
+	anyVersion    bool // the server may use either encoding, so such fields are an error
 	sinceValkey91 bool // they get the new encoding
 }
 
@@ -187,7 +190,8 @@ func (w *Writer) isExpired(k *keyspace.Key) bool {
 	return k.Expired(w.now) || err == nil && h.Len(w.now) == 0
 }
 
-// Close finishes the export and its Report. It does not close the underlying writer.
+// Close finishes the export and its Report. It does not close the underlying writer. After an error,
+// the file lacks its end marker, so no server loads it.
 func (w *Writer) Close() (err error) {
 	defer streams.Catch(&err)
 	for _, t := range w.topics.Topics() {

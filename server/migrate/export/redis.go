@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -11,10 +12,11 @@ import (
 
 // redisFile is the RDB format, which Redis loads at startup.
 type redisFile struct {
-	file      *rdb.FileWriter
-	version   rdb.Version
-	now       int64
-	anyValkey bool
+	file       *rdb.FileWriter
+	version    rdb.Version
+	now        int64
+	anyVersion bool
+	allJobs    bool
 	*Report
 }
 
@@ -23,7 +25,7 @@ func newRedisFile(to io.Writer, o Options, now int64, r *Report) *redisFile {
 	if o.sinceValkey91 {
 		file.ForValkey91()
 	}
-	return &redisFile{file: file, version: o.For, now: now, anyValkey: o.anyValkey, Report: r}
+	return &redisFile{file: file, version: o.For, now: now, anyVersion: o.anyVersion, allJobs: o.AllJobs, Report: r}
 }
 
 func (f *redisFile) library(_, source string) {
@@ -56,9 +58,35 @@ func (f *redisFile) topic(t *flatTopic) error {
 
 func (f *redisFile) close() error {
 	f.Losses[lostIn88] = f.file.UnreadableIn88()
-	if n := f.Losses[lostIn88]; n > 0 && f.anyValkey {
-		return fmt.Errorf("%d stream fields have a size whose encoding changed in Valkey 9.1, and the wrong one crashes the server: "+
-			"specify its version, such as --for valkey-9.0 or --for valkey-9.1", n)
+	fields, jobs := f.checkFields(), f.checkJobs()
+	if fields != nil && jobs != nil {
+		return fmt.Errorf("%w. Also, %w", fields, jobs)
+	}
+	if err := cmp.Or(fields, jobs); err != nil {
+		return err
 	}
 	return f.file.Close()
+}
+
+// checkFields returns an error if the file could crash the server that loads it.
+//
+// No encoding suits all servers. A text of 16,378 bytes has only one header, and the older servers
+// require 0xff as the third byte after the text. For the newer ones, that byte ends the listpack.
+func (f *redisFile) checkFields() error {
+	if !f.anyVersion || f.Losses[lostIn88] == 0 {
+		return nil
+	}
+	return fmt.Errorf("the encoding of some field sizes changed in Redis 8.8 and Valkey 9.1, and the wrong one crashes the server "+
+		"(stream fields of such a size: %d): specify the server's exact version, "+
+		"such as --for 7.4, --for 8.8, --for valkey-9.0 or --for valkey-9.1", f.Losses[lostIn88])
+}
+
+// checkJobs returns an error if the file lacks jobs, unless the user has accepted that.
+func (f *redisFile) checkJobs() error {
+	scheduled, waiting := f.Losses[lostScheduled], f.Losses[lostWaiting]
+	if !f.allJobs || scheduled+waiting == 0 {
+		return nil
+	}
+	return fmt.Errorf("an RDB file cannot hold delayed or recurring jobs (%d), or workflow steps that wait (%d): "+
+		"let them run first, export to a .jsonl file, or use --leave-out to export without these jobs", scheduled, waiting)
 }

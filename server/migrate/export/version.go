@@ -7,17 +7,24 @@ import (
 	"github.com/millrace-io/millrace/rdb"
 )
 
-// For returns the options for the newest format that a program can load. program is a Redis version such as 7, 7.2 or 7.0.15, "valkey",
-// a Valkey version such as valkey-9.1, or "jsonl" for any other program.
+// For returns the options for the newest format that a program can load. program is a Redis version
+// such as 7, 7.2 or 7.0.15, "valkey", a Valkey version such as valkey-9.1, "jsonl" for any other
+// program, or "" for any Redis from 7.0 and any Valkey.
 func For(program string) (Options, error) {
 	// Valkey has its own version numbers, and its formats diverge from Redis after 7.2.
-	version, isValkey := strings.CutPrefix(strings.ToLower(program), "valkey-")
-	switch version {
+	name := strings.ToLower(program)
+	switch name {
 	case "jsonl":
 		return Options{}, nil
-	case "valkey":
-		return Options{For: rdb.For72, anyValkey: true}, nil
+	case "":
+		return Options{For: rdb.For70, anyVersion: true}, nil
+	case "8":
+		return Options{For: rdb.For74, anyVersion: true}, nil
+	case "valkey", "valkey-9":
+		return Options{For: rdb.For72, anyVersion: true}, nil
 	}
+
+	version, isValkey := strings.CutPrefix(name, "valkey-")
 	var major, minor, patch uint
 	if _, err := fmt.Sscanf(version+".0.0.", "%d.%d.%d.", &major, &minor, &patch); err == nil {
 		if isValkey {
