@@ -155,6 +155,10 @@ func (n *Node) runStarted(runCtx context.Context, wg *sync.WaitGroup) {
 
 // syncConfig reconciles the node's configuration with the settings and ACL users that are stored in the partitions.
 func (n *Node) syncConfig() error {
+	// First, because Initialize replaces the configured values. A node with a full disk must still start.
+	if err := n.syncIDMP(); err != nil {
+		n.logger.Warn("cannot apply or record the stream-idmp settings; the next start retries", "code", "config-idmp-failed", "err", err)
+	}
 	if err := n.partitions.Settings.Initialize(); err != nil {
 		return err
 	}

@@ -122,6 +122,12 @@ func (s *Setting) origins(c, scratch *Config) []origin {
 	return append(list, origin{s.Default, byDefault})
 }
 
+// IsExplicit reports whether a setting has a value from a flag, a variable, the file or an embedding
+// program, rather than its default.
+func (c *Config) IsExplicit(name string) bool {
+	return lookup(name).origins(c, Default())[0].from != byDefault
+}
+
 // hide replaces the values of a secret setting with a placeholder.
 func (s *Shown) hide() {
 	const hidden = "(secret)"

@@ -1,6 +1,9 @@
 package partitions
 
 import (
+	"errors"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -48,6 +51,41 @@ func (ss *Settings) logSettings(in []*Partition, settings ...commands.PartitionS
 // also returns when stop is closed. stop may be nil.
 func (ss *Settings) LogNothing(stop <-chan struct{}) error {
 	return ss.set.logInternal(stop, ss.set.Serving(), "this setting", commands.ChangeSettings(settingsOf(ss.set.o.Live.Config())...))
+}
+
+// ExplicitIDMP returns the stream-idmp-* settings that a configuration sets explicitly.
+func ExplicitIDMP(c *config.Config) []commands.PartitionSetting {
+	return slices.DeleteFunc(settingsOf(c), func(s commands.PartitionSetting) bool {
+		return !strings.HasPrefix(s.Name, "stream-idmp-") || !c.IsExplicit(s.Name)
+	})
+}
+
+var errNotReady = errors.New("partition 0 is not ready")
+
+// Increase applies a setting to the partitions in which it has a smaller value, and reports whether
+// there were any. Call it before Initialize, which updates the configuration. In a cluster, the
+// partitions that this node cannot reach yet get the value from partition 0: see Adopt.
+func (ss *Settings) Increase(to commands.PartitionSetting) (bool, error) {
+	var smaller []*Partition
+	for _, pt := range ss.set.All() {
+		ready := ss.set.Solo != nil || pt.IsReady()
+		if pt.ID == 0 && !ready {
+			return false, errNotReady
+		}
+		reachable := pt.ID == 0 || ready && pt.Serving()
+		if reachable && pt.setting(to.Name) < to.Value {
+			smaller = append(smaller, pt)
+		}
+	}
+	return len(smaller) > 0, ss.logSettings(smaller, to)
+}
+
+// setting returns the value of a setting in the replica's state.
+func (pt *Partition) setting(name string) int64 {
+	var c config.Config
+	showing(pt.settings())(&c)
+	all := settingsOf(&c)
+	return all[slices.IndexFunc(all, func(s commands.PartitionSetting) bool { return s.Name == name })].Value
 }
 
 // Initialize reconciles the configuration with the settings in the partitions' states. A new partition gets its settings from the
