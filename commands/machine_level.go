@@ -16,16 +16,6 @@ type Form struct {
 	Name  string // used in errors, such as "XADD with IDMP"
 	Level uint32
 	Is    func(args [][]byte) bool
-	// KeepsLevel makes a standalone node reject the form too, instead of raising its level. Clients can then try it unasked.
-	KeepsLevel bool
-}
-
-// ErrLevelNotRaised ends the error of a standalone node that could raise its feature level for a command, but has not.
-var ErrLevelNotRaised = errors.New("is not available yet: to enable it, run millrace cluster upgrade, which prevents a downgrade")
-
-// KeepsLevel reports whether the arguments select a form that must not raise the feature level.
-func (c *Command) KeepsLevel(args [][]byte) bool {
-	return slices.ContainsFunc(c.Forms, func(f Form) bool { return f.KeepsLevel && f.Is(args) })
 }
 
 // Needs returns the minimum feature level that the log must have to accept the command with these arguments. what names the command or

@@ -30,7 +30,7 @@ var xqSchedule = ParsedAt(Command{
 	Forms: []Form{
 		{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions},
 		{Name: "XQ.SCHEDULE with ONCE", Level: feature.ScheduleOnce, Is: hasOnce},
-		{Name: "XQ.SCHEDULE with DEDUP", Level: feature.ScheduleDedup, Is: hasDedup, KeepsLevel: true},
+		{Name: "XQ.SCHEDULE with DEDUP", Level: feature.ScheduleDedup, Is: hasDedup},
 		{Name: "XQ.SCHEDULE with AFTER", Level: feature.Workflows, Is: hasAfter},
 	},
 	FormerCheck: checkFormerSchedule,

@@ -130,7 +130,7 @@ func (s *Session) check(cmd *commands.Command, sl *slot) error {
 	if err := s.pubsub.check(cmd, s.info.proto); err != nil {
 		return err
 	}
-	return s.checkLevel(cmd, sl.args) // last, because it can raise the level
+	return s.checkLevel(cmd, sl.args)
 }
 
 // checkLevel returns an error if the command, or this form of it, needs a higher feature level than the log allows. Reads are exempt
@@ -139,15 +139,7 @@ func (s *Session) checkLevel(cmd *commands.Command, args [][]byte) error {
 	if cmd.Level == 0 && cmd.Forms == nil || s.server.options.Allows == nil || cmd.Class == commands.Read && s.tx == nil {
 		return nil
 	}
-	level, what := cmd.Needs(args)
-	err := s.server.options.HasLevel(level, what)
-	if !errors.Is(err, commands.ErrLevelNotRaised) || level > cmd.Level && cmd.KeepsLevel(args) {
-		return err
-	}
-	if s.tx == nil && cmd.NeedsPartition() && s.checkArguments(cmd, args) != nil {
-		return nil // the command will fail before it is logged, so it need not prevent a rollback
-	}
-	return s.server.options.Allows(level, what)
+	return s.server.options.Allows(cmd.Needs(args))
 }
 
 var errGaveUp = errors.New("ERR command not run: the connection was closed while an earlier command was blocked")

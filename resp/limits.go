@@ -99,8 +99,6 @@ type Options struct {
 	// Allows returns an error if the log does not yet allow commands of the given feature level. what names the command in the error.
 	// If Allows is nil, all commands are allowed.
 	Allows func(level uint32, what string) error
-	// HasLevel is like Allows, but returns commands.ErrLevelNotRaised instead of raising the level. It must be set if Allows is.
-	HasLevel func(level uint32, what string) error
 	// Level returns the feature level of the log. If it is nil, the log has the newest level.
 	Level func() uint32
 }

@@ -25,7 +25,7 @@ func (n *Node) frontOptions(c *config.Config) resp.Options {
 			n.diagnostics.RecordCommand(cmd, args, by, took)
 		},
 		Redirect: c.Redirects(), ScanLedOnly: c.RedirectScan == config.ScanNode, Published: published, Listen: n.outside.Listen,
-		Allows: n.partitions.Allows, HasLevel: n.partitions.HasLevel, Unread: &n.memory.unread,
+		Allows: n.partitions.Allows, Unread: &n.memory.unread,
 		Level: func() uint32 {
 			lowest, _ := n.partitions.Levels()
 			return lowest

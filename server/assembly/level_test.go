@@ -45,9 +45,8 @@ func live(t *testing.T, disk vfs.FS, table *commands.Table, use func(*servertest
 	return errors.Join(err, n.Close())
 }
 
-// A directory can go to a newer version and back, until the newer version has written something that
-// the older one does not know. Then the older version says so at its start, and does not change the
-// directory.
+// A directory can go to a newer version and back, until the newer version has raised its level. Then
+// the older version says so at its start, and does not change the directory.
 func TestDirectoryAndVersions(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
@@ -73,10 +72,7 @@ func TestDirectoryAndVersions(t *testing.T) {
 		{table: older, use: func(c *servertest.Client) { want(c, "SET k a", "OK") }},
 		{table: newer, use: func(c *servertest.Client) {
 			want(c, "XLEN s", int64(0)) // new, too, but it only reads
-			invalid := fmt.Sprint(c.Do(t, "XTRIM s NONSENSE 1"))
-			if !strings.Contains(invalid, "syntax error") {
-				t.Errorf("XTRIM returns %s, want a syntax error", invalid)
-			}
+			c.Expect(t, "XTRIM s MAXLEN 1 => is not available yet")
 			want(c, "SET k b", "OK")
 			want(c, "SAVE", "OK")
 			if got := level(c); got != before {
@@ -85,6 +81,7 @@ func TestDirectoryAndVersions(t *testing.T) {
 		}},
 		{table: older, use: func(c *servertest.Client) { want(c, "GET k", "b") }},
 		{table: newer, use: func(c *servertest.Client) {
+			want(c, "MILLRACE UPGRADE", "OK")
 			want(c, "APPEND k c", int64(2))
 			want(c, "APPEND k d", int64(3))
 		}},
@@ -154,20 +151,31 @@ func TestUpgradeOfANodeOnItsOwn(t *testing.T) {
 	}
 }
 
-// Within a transaction a new command raises the level too.
-func TestNewCommandInATransaction(t *testing.T) {
+func TestNoCommandRaisesTheLevel(t *testing.T) {
 	t.Parallel()
-	disk := newDisk()
-	must.OK(t, live(t, disk, commandstest.OlderTable("append"), func(*servertest.Client) {}))
-	err := live(t, disk, commandstest.NewerTable("append"), func(c *servertest.Client) {
-		for _, command := range []string{"MULTI", "SET k a", "APPEND k b", "EXEC"} {
-			c.Must(t, command)
+	const rejected = " => is not available yet: .*millrace cluster upgrade"
+	disk, older := newDisk(), commandstest.TableAt(feature.Workflows-1)
+	must.OK(t, live(t, disk, older, func(c *servertest.Client) {
+		c.Expect(t, "XGROUP CREATE jobs g 0 MKSTREAM\nXQ.SET jobs GROUP g ACKWAIT 60000 HISTORY 60000")
+	}))
+
+	must.OK(t, live(t, disk, control.NewTable(), func(c *servertest.Client) {
+		for _, command := range []string{
+			"XQ.SCHEDULE jobs first AFTER g 0 * f v",
+			"XQ.SCHEDULE jobs second AFTER g 1 missing * f v",
+			"XQ.SCHEDULE jobs later DEDUP IN 60000 * f v",
+			"XQ.RETRY jobs g NAME first",
+		} {
+			c.Expect(t, command+rejected)
+			c.Expect(t, "MULTI\nXADD jobs * f v\n"+command+rejected+"\nEXEC => EXECABORT")
 		}
-	})
-	must.OK(t, err)
-	if err := live(t, disk, commandstest.OlderTable("append"), nil); !errors.Is(err, replication.ErrNewer) {
-		t.Errorf("the older version: %v", err)
-	}
+		c.Must(t, "XADD jobs * f v") // it would carry a raised level
+	}))
+
+	must.OK(t, live(t, disk, older, func(c *servertest.Client) { c.Expect(t, "XLEN jobs => ^1$") }))
+	must.OK(t, live(t, disk, control.NewTable(), func(c *servertest.Client) {
+		c.Expect(t, "MILLRACE UPGRADE => OK\nXQ.SCHEDULE jobs first AFTER g 0 * f v => ^1$")
+	}))
 }
 
 func wantLevel(t *testing.T, when string, p *process, want uint32) {

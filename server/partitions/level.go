@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
@@ -62,48 +61,45 @@ func (s *Set) logRaised(level uint32, cause string) {
 		"feature-level", level, "needs-version", feature.VersionOf(level), "command", cause)
 }
 
-// Allows returns an error if commands of a feature level may not be written to the logs yet. A standalone node raises its level
-// instead. In a cluster, all nodes must support the level first.
+// Allows returns an error if commands of a feature level may not be written to the logs yet. It never
+// raises the level, because that would prevent a rollback.
 func (s *Set) Allows(level uint32, what string) error {
 	if level <= s.allowed.Load() {
 		return nil
 	}
-	switch lowest, _ := s.Levels(); {
-	case level <= lowest:
-	case s.o.Cluster != nil:
-		return s.o.Cluster.LevelError(level, what)
-	default:
-		if err := s.o.ReadOnly(); err != nil { // the raise would take effect when a standby is promoted
-			return err
-		}
-		for _, pt := range s.All() {
-			if err := pt.Raise(level); err != nil {
-				return err
-			}
-		}
-		s.logRaised(level, what)
+	if lowest, _ := s.Levels(); level > lowest {
+		return s.levelError(level, what)
 	}
 	for was := s.allowed.Load(); was < level && !s.allowed.CompareAndSwap(was, level); was = s.allowed.Load() {
 	}
 	return nil
 }
 
-// HasLevel is like Allows, but a standalone node returns an error too.
-func (s *Set) HasLevel(level uint32, what string) error {
-	if level <= s.allowed.Load() {
-		return nil
+// levelError returns the reply to a command whose feature level the logs have not reached.
+func (s *Set) levelError(level uint32, what string) error {
+	if s.o.Cluster != nil {
+		return s.o.Cluster.LevelError(level, what)
 	}
-	if lowest, _ := s.Levels(); s.o.Cluster == nil && level > lowest {
-		return fmt.Errorf("ERR %s %w", what, commands.ErrLevelNotRaised)
+	if err := s.o.ReadOnly(); err != nil { // a standby rejects millrace cluster upgrade too
+		return err
 	}
-	return s.Allows(level, what)
+	return fmt.Errorf("ERR %s is not available yet: to enable it, run millrace cluster upgrade, which prevents a downgrade", what)
 }
 
 // Upgrade raises a standalone node to the highest feature level that this binary supports. It also
 // returns when stop is closed. stop may be nil. cause is for the server log.
 func (s *Set) Upgrade(stop <-chan struct{}, cause string) error {
-	if err := s.Allows(s.o.Table.Level(), cause); err != nil {
-		return err
+	newest := s.o.Table.Level()
+	if lowest, _ := s.Levels(); lowest < newest {
+		if err := s.o.ReadOnly(); err != nil { // the raise would take effect when a standby is promoted
+			return err
+		}
+		for _, pt := range s.All() {
+			if err := pt.Raise(newest); err != nil {
+				return err
+			}
+		}
+		s.logRaised(newest, cause)
 	}
 	return s.Settings.LogNothing(stop) // append an entry to each log, which persists the new level
 }

@@ -143,9 +143,6 @@ func (c *targetCheck) plainKey(database int, name string, size keySize) {
 }
 
 func (c *targetCheck) restore(name string, payload []byte) {
-	if c.dryRun { // a standalone node would raise its feature level for the payload
-		payload = []byte{}
-	}
 	c.probe(name, call{"RESTORE", name, 0, payload, invalid})
 }
 
