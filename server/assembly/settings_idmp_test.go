@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 func idmpWindow(d time.Duration) func(*config.Config) {
@@ -92,6 +93,31 @@ func TestStartWithoutAnIDMPRecordOnlyRecords(t *testing.T) {
 			must.OK(t, p.stop(t))
 
 			wantIDMP(t, dial(t, start(t, disk, idmpWindow(time.Hour), idmpSize(501))), 100, 501)
+		})
+	}
+}
+
+func TestChangedIDMPSettingDoesNotPreventAStart(t *testing.T) {
+	t.Parallel()
+	blocker := filepath.Join(servertest.DataDir, idmpRecordName+".tmp", "blocker")
+	for name, obstruct := range map[string]func(*vfs.Mem) error{
+		"full disk": func(disk *vfs.Mem) error {
+			disk.SetLimit(disk.Used() + 64<<10)
+			return nil
+		},
+		"unwritable record": func(disk *vfs.Mem) error { return disk.MkdirAll(blocker, 0o700) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			disk := newDisk()
+			must.OK(t, start(t, disk).stop(t))
+			must.OK(t, obstruct(disk))
+
+			p := start(t, disk, idmpWindow(time.Hour))
+			dial(t, p).Must(t, "PING")
+			must.OK(t, p.stop(t))
+
+			disk.SetLimit(0)
+			wantIDMP(t, dial(t, start(t, disk, idmpWindow(time.Hour))), 3600, 1_000_000)
 		})
 	}
 }
