@@ -42,6 +42,11 @@ func TestAPIFollowEndsOverHTTP(t *testing.T) {
 		{"reconnect before new entries", "s?end_field=done&after=$", "(5-0", "XADD s 6 done 1", "(5-0 6-0 end field"},
 		{"reopened before new entries", "s?end_field=done&after=(5-0", "", "XADD s 6 done 1", "5-0 6-0 end field"},
 		{"reconnect at a new end", "s?end_field=done&after=$", "5-0", "", ""},
+		{"not at false", "parts?end_field=done", "", "", "1-0 2-0 3-0 4-0 end field"},
+		{"not at false within the filter", "parts?end_field=done&filter=k=a", "", "", "1-0 3-0 4-0 end field"},
+		{"not at false outside the filter", "parts?end_field=done&filter=k=c", "", "", "4-0 end field"},
+		{"reconnect after false", "parts?end_field=done", "2-0", "", "3-0 4-0 end field"},
+		{"reconnect after false with a filter", "parts?end_field=done&filter=k=a", "1-0", "", "3-0 4-0 end field"},
 		{"deleted", "s?end_on_delete=true&after=4-0", "", "DEL s", "5-0 end deleted"},
 		{"expired", "s?end_on_delete=true&after=$&filter=k=a", "", "PEXPIRE s 1", "5-0 end deleted"},
 		{"flushed", "s?end_on_delete=true&after=$", "", "FLUSHALL", "5-0 end deleted"},
@@ -62,6 +67,7 @@ func TestAPIFollowEndsOverHTTP(t *testing.T) {
 			for i, entry := range [][]any{{"k", "a"}, {"k", "b"}, {"k", "b", "done", ""}, {"k", "a"}, {"done", "a..b"}} {
 				node.MustDo(t, c, append([]any{"XADD", "s", i + 1}, entry...)...)
 			}
+			doLines(t, c, "XADD parts 1 k a done false; XADD parts 2 k b done False; XADD parts 3 k a done FALSE; XADD parts 4 done 0")
 			address := p.Console() + "/v1/streams/" + strings.Replace(row.query, "?", "/follow?", 1)
 			r := must.Get(http.NewRequestWithContext(ctx, http.MethodGet, address, nil))(t)
 			r.Header.Set("Last-Event-ID", row.last)
@@ -78,6 +84,15 @@ func TestAPIFollowEndsOverHTTP(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAPIFollowWithAFilterFindsTheEndAfterManyParts(t *testing.T) {
+	t.Parallel()
+	p := node.NewServer(t, t.TempDir())
+	const parts = "for i = 1, 2500 do redis.call('XADD', KEYS[1], i, 'done', tostring(i == 2400)) end return 1"
+	node.MustDo(t, p.Client(), "EVAL", parts, 1, "s")
+
+	request(t, "GET", p.Console()+"/v1/streams/s/follow?end_field=done&filter=k=a", "").want(t, 200, "id: 2400-0\n")
 }
 
 // followToEnd returns the remaining entries of a call that must end by itself, and the reason.

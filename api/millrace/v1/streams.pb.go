@@ -665,8 +665,9 @@ type FollowRequest struct {
 	// Filters of the form field=pattern, such as type=order.*.paid. Patterns for one field are alternatives, and all fields must
 	// match.
 	Filter []string `protobuf:"bytes,3,rep,name=filter,proto3" json:"filter,omitempty"`
-	// Ends the call with the first entry that has a field of this name, whatever its value. That entry is sent even if it does not
-	// match the filters. To read later entries, make a new call with that entry's ID as after.
+	// Ends the call with the first entry that has a field of this name, unless its value is false, in any letter case. Other
+	// values, such as 0 or an empty one, end the call. That entry is sent even if it does not match the filters. To read later
+	// entries, make a new call with that entry's ID as after.
 	EndField string `protobuf:"bytes,4,opt,name=end_field,json=endField,proto3" json:"end_field,omitempty"`
 	// Ends the call when the stream is deleted or expires. If the stream does not exist yet, the call waits for it. But if after is
 	// an entry's ID, the stream must have existed before, so a missing stream counts as deleted. It requires the permission

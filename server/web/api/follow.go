@@ -187,7 +187,7 @@ func (s *streams) followPlain(ctx context.Context, r *millracev1.FollowRequest, 
 		position = entries[len(entries)-1].Id
 	}
 	page := followPage{entries: entries, position: position, more: mayHaveMore(entries)}
-	if i := slices.IndexFunc(entries, hasField(r.EndField)); i >= 0 {
+	if i := slices.IndexFunc(entries, isEnd(r.EndField)); i >= 0 {
 		page = page.endingWith(entries[i])
 	}
 	return page, err

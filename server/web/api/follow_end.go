@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"math"
@@ -64,7 +65,7 @@ func (s *streams) startOf(ctx context.Context, r *millracev1.FollowRequest) (fro
 	return from, err
 }
 
-// endsBetween reports whether an entry after origin, and not after position, has the end field. It
+// endsBetween reports whether an entry after origin, and not after position, ends the call. It
 // reads as the call itself does, so a reconnect needs no further permission.
 func (s *streams) endsBetween(ctx context.Context, r *millracev1.FollowRequest, origin, position string) (bool, error) {
 	page := followPage{position: origin, more: true}
@@ -81,10 +82,14 @@ func (s *streams) endsBetween(ctx context.Context, r *millracev1.FollowRequest, 
 	return page.end != "" && !isHigher(page.position, position), nil
 }
 
-// hasField returns a test for entries with a field. No entry passes it if name is empty.
-func hasField(name string) func(*millracev1.Entry) bool {
-	isNamed := func(f *millracev1.Field) bool { return cmp.Or(string(f.RawName), f.Name) == name }
-	return func(e *millracev1.Entry) bool { return name != "" && slices.ContainsFunc(e.Fields, isNamed) }
+// isEnd returns a test for entries that have the end field, with any value but false. Producers
+// commonly send "done": false with each part, whereas 0 or an empty value can be a final exit code
+// or error. No entry passes the test if name is empty.
+func isEnd(name string) func(*millracev1.Entry) bool {
+	ends := func(f *millracev1.Field) bool {
+		return cmp.Or(string(f.RawName), f.Name) == name && !bytes.EqualFold(f.Value, []byte("false"))
+	}
+	return func(e *millracev1.Entry) bool { return name != "" && slices.ContainsFunc(e.Fields, ends) }
 }
 
 // endingWith returns the page up to an entry with the end field, which it need not contain.
@@ -93,15 +98,16 @@ func (p followPage) endingWith(last *millracev1.Entry) followPage {
 	return followPage{entries: append(before, last), position: last.Id, end: endField}
 }
 
-// endFiltered searches the range of a filtered page, which begins at from, for the end field.
+// endFiltered searches the range of a filtered page, which begins at from, for an entry that ends
+// the call. A FILTER cannot exclude a value, so it only selects the candidates.
 func (s *streams) endFiltered(ctx context.Context, r *millracev1.FollowRequest, from string, page followPage) (followPage, error) {
 	for from != "" {
-		found, next, err := s.search(ctx, nil, r.Stream, from, page.position, "COUNT", 1, "FILTER", r.EndField, ">")
+		found, next, err := s.search(ctx, nil, r.Stream, from, page.position, "COUNT", maxFollowed, "FILTER", r.EndField, ">")
 		if err != nil {
 			return page, err
 		}
-		if len(found) > 0 {
-			return page.endingWith(found[0]), nil
+		if i := slices.IndexFunc(found, isEnd(r.EndField)); i >= 0 {
+			return page.endingWith(found[i]), nil
 		}
 		from = next
 	}
