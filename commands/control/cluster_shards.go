@@ -76,7 +76,11 @@ func (s *shard) nodes(t *commands.Topology) (nodes []*commands.ClusterNode) {
 }
 
 func serveClusterShards(c *ServeCall, cluster commands.Cluster) error {
-	t := cluster.Topology()
+	plain := cluster.Topology()
+	t := plain
+	if c.Session.TLS() {
+		t = plain.ForTLS()
+	}
 	list := slices.DeleteFunc(shards(t), func(s *shard) bool { return len(s.nodes(t)) == 0 }) // leaves out shards without a node to show
 	proto := c.Session.Proto()
 	c.Out = wire.AppendArray(c.Out, len(list))
@@ -92,13 +96,15 @@ func serveClusterShards(c *ServeCall, cluster commands.Cluster) error {
 		c.Out = wire.AppendBulkString(c.Out, "nodes")
 		c.Out = wire.AppendArray(c.Out, len(nodes))
 		for _, n := range nodes {
-			c.Out = s.appendNode(c.Out, proto, n)
+			c.Out = s.appendNode(c.Out, proto, n, plain.Node(n.ID).Client.Port)
 		}
 	}
 	return nil
 }
 
-func (s *shard) appendNode(b []byte, proto wire.Proto, n *commands.ClusterNode) []byte {
+// appendNode appends a node with the host that the session can use. As in Redis, port does not depend
+// on the session: TLS clients use tls-port.
+func (s *shard) appendNode(b []byte, proto wire.Proto, n *commands.ClusterNode, port int) []byte {
 	role := "replica"
 	if n == s.master {
 		role = "master"
@@ -111,7 +117,7 @@ func (s *shard) appendNode(b []byte, proto wire.Proto, n *commands.ClusterNode) 
 	b = wire.AppendBulkString(b, "id")
 	b = wire.AppendBulkString(b, n.ID.RedisID())
 	b = wire.AppendBulkString(b, "port")
-	b = wire.AppendInt(b, int64(n.Client.Port))
+	b = wire.AppendInt(b, int64(port))
 	if n.TLS.Port != 0 {
 		b = wire.AppendBulkString(b, "tls-port")
 		b = wire.AppendInt(b, int64(n.TLS.Port))

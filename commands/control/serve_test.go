@@ -13,13 +13,19 @@ import (
 // serve returns the reply of a command that concerns the node, in the form of a transcript.
 func serve(t *testing.T, node commands.Node, command string) string {
 	t.Helper()
+	return serveSession(t, node, plainSession{}, command)
+}
+
+// serveSession is serve for a given session.
+func serveSession(t *testing.T, node commands.Node, session commands.Session, command string) string {
+	t.Helper()
 	args, err := commandstest.SplitArgs(command)
 	if err != nil {
 		t.Fatal(err)
 	}
 	later := make(chan []byte, 1)
 	c := commands.ServeCall{
-		Args: args, Session: plainSession{}, Node: node, Table: commandstest.Table(),
+		Args: args, Session: session, Node: node, Table: commandstest.Table(),
 		Later: func() func([]byte) { return func(reply []byte) { later <- reply } },
 	}
 	cmd, err := c.Table.Find(c.Args)
@@ -54,6 +60,7 @@ type plainSession struct{ commands.Session }
 func (plainSession) Proto() wire.Proto    { return wire.RESP2 }
 func (plainSession) User() *commands.User { return nil }
 func (plainSession) DB() int              { return 0 }
+func (plainSession) TLS() bool            { return false }
 
 // failing is a node whose Overview returns an error.
 type failing struct {
