@@ -52,7 +52,8 @@ func findParameter(name string) *parameter {
 // isSecret reports whether the value of a setting or Redis parameter is secret.
 func isSecret(name string) bool {
 	s := lookup(name)
-	return s != nil && s.Secret || slices.Contains([]string{"requirepass", "masterauth", "primaryauth", "tls-key-file-pass", "tls-client-key-file-pass"}, name)
+	ofRedis := []string{"requirepass", "masterauth", "primaryauth", "tls-key-file-pass", "tls-client-key-file-pass", "tls-alt-key-file-pass"}
+	return (s != nil && s.Secret) || slices.Contains(ofRedis, name)
 }
 
 func (p *parameter) immutable() bool {

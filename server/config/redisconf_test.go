@@ -124,6 +124,26 @@ func TestSyncOfARedisConf(t *testing.T) {
 	}
 }
 
+// Redis and Valkey still accept these names in a file, and ignore them.
+func TestObsoleteParametersOfARedisConfAreIgnored(t *testing.T) {
+	for _, line := range []string{
+		"list-max-ziplist-entries 512", "list-max-ziplist-value 64", "lua-replicate-commands yes", "io-threads-do-reads yes",
+		"dynamic-hz yes", "events-per-io-thread 2", "sanitize-dump-payload no",
+	} {
+		if c := load(t, "--config", writeFile(t, line)); c.Missing() != "" {
+			t.Errorf("%s: a warning names %s", line, c.Missing())
+		}
+	}
+}
+
+// The stock redis.conf lacks these names, but CONFIG REWRITE can add them.
+func TestHiddenParametersOfARedisConfAreAccepted(t *testing.T) {
+	c := load(t, "--config", writeFile(t, "repl-rdb-channel no\nclient-default-resp 3\n"))
+	if want := "client-default-resp"; c.Missing() != want {
+		t.Errorf("without effect: %s, want %s", c.Missing(), want)
+	}
+}
+
 func TestRedisConfBinds(t *testing.T) {
 	for _, row := range []struct{ lines, addr, missing string }{
 		{"bind 10.0.0.1 10.0.0.2", "10.0.0.1:6379", "bind 10.0.0.2"},
