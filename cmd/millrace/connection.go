@@ -171,7 +171,7 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := textfile.Read(keyFile)
+	key, err := textfile.ReadPEM(keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -179,7 +179,7 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 }
 
 func readCertificates(file string) ([]byte, error) {
-	text, err := textfile.Read(file)
+	text, err := textfile.ReadPEM(file)
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,8 @@ func newProduce() *cobra.Command {
 		"row is an identifier like the others, the command asks for --format lines or\n" +
 		"--format csv.\n\n" +
 		"The input is UTF-8, unless a byte-order mark declares UTF-16 or UTF-32, or you\n" +
-		"pass --encoding. A record with invalid text is an error.\n\n" +
+		"pass --encoding. A record with invalid text is an error. Without a mark, so is a\n" +
+		"null byte in the first line or directly after it, except with --encoding binary.\n\n" +
 		"The command stops at an invalid record, and prints the --skip value with which\n" +
 		"you can resume there. If the server rejects a record, no later record is stored.\n" +
 		"In a topic, each shard is written separately, so this guarantee and the order\n" +

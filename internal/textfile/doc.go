@@ -6,6 +6,6 @@
 //  1. Only a byte-order mark selects an encoding. None is guessed.
 //  2. Invalid input never becomes valid text.
 //
-// Only Read does I/O. Imported by the packages that read settings, certificates, keys, passwords,
-// request bodies and the input of millrace produce.
+// Only Read and ReadPEM do I/O. Imported by the packages that read settings, certificates, keys,
+// passwords, request bodies and the input of millrace produce.
 package textfile

@@ -29,8 +29,9 @@ var marks = []Mark{
 
 var errNoMark = errors.New("is binary, or is UTF-16 or UTF-32 without a byte-order mark: save it as UTF-8")
 
-// MarkOf returns the byte-order mark in the first four bytes of a text, or the zero Mark. It rejects
-// a text that starts with a null byte or has one in second place, which would pass for valid UTF-8.
+// MarkOf returns the byte-order mark at the start of a text, or the zero Mark. Without a mark, it
+// rejects a null byte in the first line or directly after it: UTF-16 and UTF-32 can pass for valid
+// UTF-8, but their line feed has a null byte on one side. head is as much of the text as has arrived.
 // The error's text is meant to follow the name of the input.
 func MarkOf(head []byte) (Mark, error) {
 	for _, m := range marks {
@@ -38,7 +39,9 @@ func MarkOf(head []byte) (Mark, error) {
 			return m, nil
 		}
 	}
-	if bytes.IndexByte(head[:min(len(head), 2)], 0) >= 0 {
+
+	line, rest, _ := bytes.Cut(head, []byte("\n"))
+	if bytes.IndexByte(line, 0) >= 0 || bytes.HasPrefix(rest, []byte{0}) {
 		return Mark{}, errNoMark
 	}
 	return Mark{}, nil

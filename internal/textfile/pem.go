@@ -2,9 +2,19 @@ package textfile
 
 import (
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"regexp"
 )
+
+// ReadPEM is Read for certificates and keys, for which a binary file needs other advice.
+func ReadPEM(path string) ([]byte, error) {
+	text, err := Read(path)
+	if errors.Is(err, errNoMark) {
+		return nil, fmt.Errorf("%w, or convert it from DER or PKCS #12 to PEM with openssl", err)
+	}
+	return text, err
+}
 
 // certificateStart matches the first line of a certificate that is not commented out.
 var certificateStart = regexp.MustCompile(`(?m)^[^#\n]*-----BEGIN CERTIFICATE-----`)

@@ -3,11 +3,14 @@ package textfile_test
 import (
 	"bytes"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/iotest"
 	"unicode/utf8"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/textfile"
 )
 
@@ -24,7 +27,7 @@ func TestPlain(t *testing.T) {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}
 	}
-	for _, text := range []string{"", "a", "\xff", "caf\xe9"} {
+	for _, text := range []string{"", "a", "\xff", "caf\xe9", "one\nt\x00o"} {
 		if got, err := textfile.Plain([]byte(text)); string(got) != text || err != nil {
 			t.Errorf("%q became %q, %v", text, got, err)
 		}
@@ -36,6 +39,9 @@ func TestPlainRejectsInvalidText(t *testing.T) {
 		{"UTF-16 without a mark", "a\x00b\x00", "without a byte-order mark"},
 		{"big endian without a mark", "\x00a\x00b", "without a byte-order mark"},
 		{"UTF-32 without a mark", "\x00\x00\x00a", "without a byte-order mark"},
+		{"Cyrillic without a mark", "\x14\x04\x30\x04\n\x00", "without a byte-order mark"},
+		{"big-endian Cyrillic without a mark", "\x04\x14\x04\x30\x00\n", "without a byte-order mark"},
+		{"Cyrillic without a mark or a line end", "\x14\x04\x30\x04!\x00", "without a byte-order mark"},
 		{"odd length", "\xff\xfea\x00b", "not valid UTF-16"},
 		{"odd length that ends like U+FFFD", "\xff\xfea\xfd\xff", "not valid UTF-16"},
 		{"first half of a pair", "\xfe\xff\xd8\x3c\x00a", "not valid UTF-16"},
@@ -47,6 +53,14 @@ func TestPlainRejectsInvalidText(t *testing.T) {
 		if got, err := textfile.Plain([]byte(row.text)); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: got %q, %v; want an error with %q", row.name, got, err, row.want)
 		}
+	}
+}
+
+func TestBinaryCertificateNeedsAConversionToPEM(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "node.der")
+	must.OK(t, os.WriteFile(path, []byte("\x30\x82\x01\x00"), 0o600))
+	if _, err := textfile.ReadPEM(path); err == nil || !strings.Contains(err.Error(), "to PEM") {
+		t.Errorf("got %v, want advice to convert the file to PEM", err)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 // readAuthorities reads the file of the setting <group>-ca-cert-file.
 func readAuthorities(group, path string) (*x509.CertPool, error) {
-	text, err := textfile.Read(path)
+	text, err := textfile.ReadPEM(path)
 	if err != nil {
 		return nil, &config.Error{Origin: group + "-ca-cert-file", Reason: err.Error()}
 	}
@@ -31,11 +31,11 @@ func readAuthorities(group, path string) (*x509.CertPool, error) {
 
 // readCertificate reads the files of the settings <group>-cert-file and <group>-key-file.
 func readCertificate(group, certPath, keyPath string) (tls.Certificate, error) {
-	cert, err := textfile.Read(certPath)
+	cert, err := textfile.ReadPEM(certPath)
 	if err != nil {
 		return tls.Certificate{}, &config.Error{Origin: group + "-cert-file", Reason: err.Error()}
 	}
-	key, err := textfile.Read(keyPath)
+	key, err := textfile.ReadPEM(keyPath)
 	if err != nil {
 		return tls.Certificate{}, &config.Error{Origin: group + "-key-file", Reason: err.Error()}
 	}
