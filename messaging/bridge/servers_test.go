@@ -114,6 +114,7 @@ func TestAddressWithSeveralNodesReachesARedisCluster(t *testing.T) {
 		addr := redistest.Start(t, "--cluster-enabled", "yes", "--cluster-port", bus)
 		s := openServer(t, "redis://"+addr)
 		s.do("CLUSTER ADDSLOTSRANGE " + slots)
+		s.do("ACL SETUSER ann on nopass ~* +@all")
 		if nodes != nil {
 			nodes[0].do("CLUSTER MEET " + strings.Replace(addr, ":", " ", 1) + " " + bus)
 		}
@@ -122,10 +123,14 @@ func TestAddressWithSeveralNodesReachesARedisCluster(t *testing.T) {
 	for _, s := range nodes {
 		waittest.Until(t, "the cluster is up", func() bool { return strings.Contains(s.do("CLUSTER INFO"), "cluster_state:ok") })
 	}
-	url := fmt.Sprintf("redis://%s?addr=%s&max_redirects=5", addrs[0], addrs[1])
+	url := fmt.Sprintf("redis://ann@%s?addr=%s&max_redirects=5", addrs[0], addrs[1])
 	nodes[0].do("XADD {b}.in * data 1") // slot 3300
 	run(t, fmt.Sprintf(`{connections: {c: %q}, routes: [{name: r, from: {connection: c, topics: ["{b}.*"]}, to: {connection: c, topic: '"a"'}}]}`, url))
 	nodes[1].expect("a", []string{"1"}) // slot 15495
+
+	if clients := nodes[1].do("CLIENT LIST"); !strings.Contains(clients, "user=ann") {
+		t.Errorf("the bridge has not logged in as ann:\n%s", clients)
+	}
 }
 
 // The topic has no KEY, so it cannot keep the order of the messages' keys.

@@ -15,6 +15,9 @@ import (
 //	redis://user:password@node1:6379/0?addr=node2:6379&addr=node3:6379
 //	redis://:sentinelpassword@node1:26379/0?addr=node2:26379&master_name=mymaster&username=user&password=password
 //
+// A user without a password, as in redis://ann@host, logs in with an empty one. With a client
+// certificate it does not log in, so the certificate determines the user.
+//
 // With the second and third form, the broker uses one node at a time, and checks it every second.
 // With the second, it moves to the next node if its node is silent for a second, is down, or has
 // lost its quorum. With the third, it moves when the Sentinels name another master; Publish and

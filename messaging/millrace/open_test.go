@@ -192,6 +192,61 @@ func TestOpenUsesTLSForSentinelsAndNodes(t *testing.T) {
 	}
 }
 
+func TestOpenLogsInAsAUserWithoutAPassword(t *testing.T) {
+	t.Parallel()
+	ca := certtest.New(t)
+	ca.Sign("node", nil)
+	ca.Sign("shop", nil)
+	secure := ports.Reserve(t)
+	plain := nodetest.Start(t, vfs.NewMem(), func(c *config.Config) {
+		c.TLSAddr = secure
+		c.TLSCert, c.TLSKey, c.TLSCA = ca.Path("node.pem"), ca.Path("node.key"), ca.Path("ca.pem")
+		c.TLSAuthClients, c.TLSAuthClientsUser = config.TLSAuthOptional, config.TLSUserCN
+	}).Addr
+	owner := mustOpen(t, "redis://"+plain).Client()
+	must.OK(t, owner.ACLSetUser(t.Context(), "ann", "on", "nopass", "+@all").Err())
+	must.OK(t, owner.ACLSetUser(t.Context(), "shop", "on", "+@all").Err())
+
+	trusted := secure + "?ssl_ca_certs=" + ca.Path("ca.pem")
+	certified := trusted + "&ssl_certfile=" + ca.Path("shop.pem") + "&ssl_keyfile=" + ca.Path("shop.key")
+	for url, want := range map[string]string{
+		"redis://" + plain:                                    "default",
+		"redis://ann@" + plain:                                "ann",
+		"redis://ann:@" + plain:                               "ann",
+		"redis://ann@" + plain + "?addr=" + plain:             "ann",
+		"redis://ann@" + plain + "?auth_empty_password=false": "default",
+		"rediss://ann@" + trusted:                             "ann",
+		"rediss://shop@" + certified:                          "shop",
+		"rediss://shop@" + certified + "&addr=" + secure:      "shop",
+		"rediss://ann:any@" + certified:                       "ann",
+	} {
+		if got, err := mustOpen(t, url).Client().Do(t.Context(), "ACL", "WHOAMI").Text(); got != want {
+			t.Errorf("%s: got %q, %v, want %s", url, got, err, want)
+		}
+	}
+	if denied := must.Get(owner.Do(t.Context(), "ACL", "LOG").Slice())(t); len(denied) > 0 {
+		t.Errorf("the ACL log has %v", denied)
+	}
+
+	err := publishOrder(t, mustOpen(t, "redis://nobody@"+plain))
+	if !strings.Contains(fmt.Sprint(err), "WRONGPASS") {
+		t.Errorf("as an unknown user: got %v, want WRONGPASS", err)
+	}
+}
+
+func TestOpenLogsInToASentinelWithoutAPassword(t *testing.T) {
+	t.Parallel()
+	program := redistest.Program(t)
+	master := redistest.Serve(t, program, "--user", "bob", "on", "nopass", "+@all")
+	const monitor = "user default off\nuser ann on nopass +@all\nsentinel monitor shop %s 1"
+	sentinel, _ := redistest.ServeConfig(t, program, fmt.Sprintf(monitor, strings.Replace(master, ":", " ", 1)), "--sentinel")
+
+	b := mustOpen(t, "redis://ann@"+sentinel+"?master_name=shop&username=bob")
+	if got, err := b.Client().Do(t.Context(), "ACL", "WHOAMI").Text(); got != "bob" {
+		t.Errorf("got %q, %v, want bob", got, err)
+	}
+}
+
 func TestOpenFollowsARedisSentinel(t *testing.T) {
 	t.Parallel()
 	program := redistest.Program(t)

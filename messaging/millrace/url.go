@@ -92,6 +92,11 @@ func optionsOf(u *url.URL, own url.Values) (*redis.Options, *failover.Options, e
 	if err := loadCertificates(o.TLSConfig, own); err != nil {
 		return nil, nil, err
 	}
+	if !u.Query().Has("auth_empty_password") {
+		// A certificate may already have logged in the user, for whom AUTH would fail.
+		o.AuthEmptyPassword = own.Get("ssl_certfile") == ""
+	}
+
 	viaSentinel := own.Has("master_name")
 	switch {
 	case !viaSentinel && (own.Has("username") || own.Has("password")):
@@ -103,7 +108,9 @@ func optionsOf(u *url.URL, own url.Values) (*redis.Options, *failover.Options, e
 	case viaSentinel && own.Get("master_name") == "":
 		return nil, nil, errors.New("master_name is empty: use the setting sentinel-name, by default mymaster")
 	}
-	cluster := &failover.Options{Master: own.Get("master_name"), Username: o.Username, Password: o.Password}
+	cluster := &failover.Options{
+		Master: own.Get("master_name"), Username: o.Username, Password: o.Password, AuthEmptyPassword: o.AuthEmptyPassword,
+	}
 	if viaSentinel {
 		o.Addr = net.JoinHostPort(cmp.Or(u.Hostname(), "localhost"), cmp.Or(u.Port(), defaultSentinelPort))
 		o.Username = own.Get("username")

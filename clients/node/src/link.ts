@@ -1,6 +1,6 @@
 import { connect, isIP, type Socket } from 'node:net'
 import { clearInterval, setImmediate, setInterval } from 'node:timers'
-import { connect as connectTls, type ConnectionOptions as TlsOptions } from 'node:tls'
+import { connect as connectTls, type ConnectionOptions as TlsOptions, TLSSocket } from 'node:tls'
 import { ConnectionError, isTlsRejection, needsReconnect, textOf } from './errors.js'
 import { type Command, Decoder, encode, ErrorReply, join } from './resp.js'
 import { deferred, now } from './time.js'
@@ -112,7 +112,8 @@ export class Link {
     try {
       await this.#connected.promise
       this.#unwatch()
-      if (username || password) {
+      // A certificate may already have logged in the user, for whom AUTH would fail.
+      if (password || (username && !this.#hasCertificate())) {
         await this.send(['AUTH', ...username ? [username] : [], password ?? ''])
       }
       if (database) {
@@ -180,6 +181,10 @@ export class Link {
         this.destroy(error)
       }
     })
+  }
+
+  #hasCertificate(): boolean {
+    return this.#socket instanceof TLSSocket && this.#socket.getX509Certificate() !== undefined
   }
 
   #flush(): void {

@@ -5,7 +5,7 @@ import { EventEmitter, once } from 'node:events'
 import { describe, test } from 'node:test'
 import { Queue, RetryAfter, UnknownOutcomeError, Worker } from 'millrace'
 import { concurrently, openQueue, send, server, startWorker, url } from './fixtures.mjs'
-import { startProxy } from './server.mjs'
+import { startProxy, startServer } from './server.mjs'
 
 const pending = async name => (await send('XPENDING', name, 'workers'))[0]
 const scheduled = async name => (await send('XQ.SCHEDULED', name, '-', '+')).length
@@ -232,6 +232,23 @@ describe('Worker', concurrently, () => {
       await send('XADD', name, '*', 'n', '1')
       await assert.rejects(startWorker(t, name, options).worker.closed, { message })
       assert.equal((await send('XINFO', 'GROUPS', name)).length, 0, name)
+    }
+  })
+
+  test('logs in as a user without a password, unless it has a certificate', async t => {
+    const { url, tlsUrl, tls, send, stop } = await startServer() // the other tests need the default settings
+    t.after(stop)
+    await send('ACL', 'SETUSER', 'open', 'on', 'nopass', '~open', '+@all')
+    await send('ACL', 'SETUSER', 'test', 'on', '~test', '+@all') // the certificate's name
+    await send('CONFIG', 'SET', 'tls-auth-clients', 'optional', 'tls-auth-clients-user', 'CN')
+    for (const [own, options] of [
+      ['open', { url: url.replace('//', '//open@') }],
+      ['open', { url: tlsUrl.replace('//', '//open@'), tls: { ca: tls.ca } }],
+      ['test', { url: tlsUrl.replace('//', '//test@'), tls }],
+      ['open', { url: tlsUrl.replace('//', '//open:any@'), tls }],
+    ]) {
+      await openQueue(t, own, options).add({ n: 1 })
+      await assert.rejects(openQueue(t, 'other', options).add({ n: 1 }), /NOPERM/)
     }
   })
 

@@ -33,6 +33,22 @@ class ConnectionTest(Case):
             await self.open(url=f"{other}&{option}").add({"n": 1})
         self.assertEqual(db.xlen(self.name), 2)
 
+    async def test_user_without_a_password_logs_in_unless_it_has_a_certificate(self) -> None:
+        db.execute_command("ACL", "SETUSER", "open", "on", "nopass", "~open", "+@all")
+        db.execute_command("ACL", "SETUSER", "test", "on", "~test", "+@all")  # the certificate's name
+        db.execute_command("CONFIG", "SET", "tls-auth-clients", "optional", "tls-auth-clients-user", "CN")
+        self.addCleanup(db.execute_command, "CONFIG", "SET", "tls-auth-clients", "yes", "tls-auth-clients-user", "off")
+        for own, address in [
+            ("open", url.replace("//", "//open@")),
+            ("open", f"rediss://open@127.0.0.1:{tls_port}?ssl_ca_certs={certificate}"),
+            ("test", f"rediss://test@127.0.0.1:{TLS}"),
+            ("open", f"rediss://open:any@127.0.0.1:{TLS}"),
+        ]:
+            with self.subTest(address):
+                millrace.Queue(own, url=address).add({"n": 1})
+                with self.assertRaisesRegex(redis.RedisError, "permissions"):
+                    await self.open(url=address).add({"n": 1})
+
     async def test_large_job_crosses_tls(self):
         secure = f"rediss://127.0.0.1:{TLS}"
         text = "0123456\r\n" * 700_000

@@ -64,7 +64,8 @@ func (a redisAddress) connect(ctx context.Context) (*millrace.Broker, error) {
 	if err != nil {
 		return nil, errors.New(strings.ReplaceAll(err.Error(), a.cluster, "the address"))
 	}
-	o.TLSConfig = b.Client().(*redis.Client).Options().TLSConfig
+	library := b.Client().(*redis.Client).Options()
+	o.TLSConfig, o.AuthEmptyPassword = library.TLSConfig, library.AuthEmptyPassword
 	o.MaxRetries, o.ContextTimeoutEnabled = -1, true // no retries in the client: package messaging retries, with the same message IDs
 	o.ClusterStateReloadInterval = time.Second       // a failed node sends no redirection that would cause a reload
 	return millrace.New(redis.NewClusterClient(o)), nil

@@ -25,6 +25,8 @@ type Options struct {
 	Master string
 	// Username and Password are the login at Addrs.
 	Username, Password string
+	// AuthEmptyPassword makes a Username log in even without a Password.
+	AuthEmptyPassword bool
 	// TLS is nil for plain TCP. Without a ServerName, each host is verified against its own name.
 	TLS *tls.Config
 }

@@ -78,13 +78,12 @@ func (d *Dialer) exchange(ctx context.Context, s *source) (addr string, err erro
 
 func (d *Dialer) logIn(ctx context.Context, c *redisconn.Conn) error {
 	switch o := &d.options; {
-	case o.Password == "":
-		return nil
-	case o.Username == "":
-		return c.Do(ctx, "AUTH", o.Password).Err()
-	default:
+	case o.Username != "" && (o.Password != "" || o.AuthEmptyPassword):
 		return c.Do(ctx, "AUTH", o.Username, o.Password).Err()
+	case o.Password != "":
+		return c.Do(ctx, "AUTH", o.Password).Err()
 	}
+	return nil
 }
 
 // ping accepts an error that any other node would return too, such as NOAUTH. The client's own

@@ -47,6 +47,8 @@ class Address:
         if self._class is redis.UnixDomainSocketConnection:  # redis-py 4 lacks this option there
             del self._options["socket_connect_timeout"]
         self._options |= given | _PROTOCOL | {"decode_responses": False}
+        if given.get("ssl_certfile") and not given.get("password"):
+            self._options["username"] = None  # the certificate may already log in the user, for whom AUTH would fail
         for name in given.keys() & {"ssl_ca_certs", "ssl_certfile", "ssl_keyfile"}:
             check(os.access(given[name], os.R_OK), name, "a readable file", given[name])
         self._sentinel = sentinel
