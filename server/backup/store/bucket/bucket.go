@@ -107,6 +107,9 @@ func (b *bucket) List(ctx context.Context, after string) (files []store.File, er
 			files = append(files, store.File{Name: name, Bytes: o.Size, Written: o.LastModified})
 		}
 	}
+	if ctx.Err() != nil { // minio-go ends the listing without an error
+		return nil, b.explain("", context.Cause(ctx))
+	}
 	return files, nil
 }
 

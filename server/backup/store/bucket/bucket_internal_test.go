@@ -2,6 +2,7 @@ package bucket
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -98,6 +99,32 @@ func TestStalledUploadIsGivenUp(t *testing.T) {
 				t.Errorf("stalled after %d MB: %v after %v, want %v after %v", row.stalls, err, took, row.err, row.took)
 			}
 		})
+	}
+}
+
+// endless is a store whose listing always has a further page. It calls served for each page.
+type endless struct{ served func() }
+
+func (e endless) RoundTrip(r *http.Request) (*http.Response, error) {
+	const page = "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>a</NextContinuationToken>" +
+		"<Contents><Key>a</Key></Contents></ListBucketResult>"
+	e.served()
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(page)), Request: r}, nil
+}
+
+// A partial listing would pass for an archive that lacks files.
+func TestCanceledListingFails(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	client := must.Get(minio.New("127.0.0.1:1", &minio.Options{
+		Creds: credentials.NewStaticV4("key", "secret", ""), Region: "us-east-1", Transport: endless{cancel},
+	}))(t)
+	b := &bucket{client: minio.Core{Client: client}, name: "bucket"}
+
+	for _, when := range []string{"between two pages", "before the first page"} {
+		if files, err := b.List(ctx, ""); !errors.Is(err, context.Canceled) {
+			t.Errorf("canceled %s: got %v, %v, want the context's error", when, files, err)
+		}
 	}
 }
 
