@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -85,4 +86,15 @@ func (t Text) Short() string {
 		return string(name)
 	}
 	return string(name[:half]) + "…" + string(name[len(name)-half:])
+}
+
+var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// InShell quotes the name as one shell word, for a command that users copy.
+func (t Text) InShell() string {
+	word := t.String()
+	if plainWord.MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

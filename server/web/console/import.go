@@ -2,9 +2,7 @@ package console
 
 import (
 	"html/template"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -107,17 +105,6 @@ func (p *importPage) Unlisted() int {
 		n -= program.Clients
 	}
 	return max(n, 0)
-}
-
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// shellQuote quotes text as one shell word, since the page shows commands for users to copy.
-func shellQuote(text display.Text) string {
-	word := text.String()
-	if plainWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // importName returns the name of the Redis server from the submitted form.

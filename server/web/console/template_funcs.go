@@ -39,7 +39,7 @@ var templateFuncs = template.FuncMap{
 	"isNew":     isNew,
 	"finding":   findingOf,
 	"step":      newStarterCommand,
-	"inShell":   shellQuote,
+	"inShell":   display.Text.InShell,
 }
 
 // stat is a label with its value, shown as a tile or in a line of settings.
