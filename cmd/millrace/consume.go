@@ -61,7 +61,9 @@ func newConsume() *cobra.Command {
 		"    settings that you pass change.\n" +
 		"  - On a stream that is compacted, or has a retention limit without ACKED,\n" +
 		"    --exec needs a work queue. It converts a plain group that has delivered\n" +
-		"    nothing, and rejects any other until you pass --ack-wait.\n\n" +
+		"    nothing, and rejects any other until you pass --ack-wait.\n" +
+		"  - The group outlasts the command. If a new group holds back retention or\n" +
+		"    compaction, the command reports that when it ends.\n\n" +
 		"Shutdown:\n" +
 		"  - On SIGTERM or Ctrl-C, the worker lets running programs finish for the\n" +
 		"    duration of --drain. After that, or at a second signal, it stops them and\n" +
@@ -114,9 +116,14 @@ func newConsume() *cobra.Command {
 		return c.connected(func(s *client.Session) error {
 			c.outlastOutages(s)
 			a := admin.Admin{Session: s, Confirm: c.confirm, Caution: c.caution}
-			if err := a.Join(c.Context(), o.Stream, o.Group, change, ackWait); err != nil {
+			notice, err := a.Join(c.Context(), o.Stream, o.Group, change, ackWait)
+			if notice != "" {
+				defer c.notify(notice)
+			}
+			if err != nil {
 				return err
 			}
+
 			ctx, hurry, stop := twoInterrupts(c.Context())
 			defer stop()
 			o.Hurry = hurry

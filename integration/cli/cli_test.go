@@ -151,6 +151,30 @@ func TestCLICreatesNoStreamWithoutItsSettings(t *testing.T) {
 	node.Prints(t, "Created topic", strings.Fields("stream create s --shards 4 --refuse 10 --per-shard --addr "+p.Addr)...)
 }
 
+func TestCLIAdvisesWhatWorksIfAStreamExists(t *testing.T) {
+	onEachKind(t, "stream", func(sh *node.Shell) {
+		sh.Do("XADD it's * k 1")
+		sh.Do("XQ.TOPIC t SHARDS 4 KEY k")
+		for args, want := range map[string]string{
+			`"it's" --max-len 5`:         "millrace stream set",
+			`"it's" --key-field k`:       "cannot be converted to a topic",
+			"t --max-len 5":              "millrace stream set",
+			"t --shards 4 --key-field k": "millrace stream set",
+			"t --shards 8":               "cannot be changed",
+			"t --shards 4 --key-field n": "cannot be changed",
+		} {
+			sh.Start("millrace stream create "+args).Exits(1, "already exists", want)
+		}
+
+		out := sh.Start(`millrace stream create "it's" --shards 4`).Exits(1, "another name")
+		sh.Succeeds("millrace stream create NEW --shards 4")
+		sh.Succeeds(out[strings.Index(out, "millrace tail"):])
+		if copied := sh.Do("XLEN NEW"); copied != "1" {
+			sh.Errorf("the advice %q has copied %s entries, want 1", out, copied)
+		}
+	})
+}
+
 func TestCLIChangesNoMoreThanItSays(t *testing.T) {
 	onEachKind(t, "topic", func(sh *node.Shell) {
 		server := &cliclient.Server{Notify: func(string) {}, Dial: func(addr string) (*redisconn.Conn, error) {
@@ -179,7 +203,7 @@ func TestCLIChangesNoMoreThanItSays(t *testing.T) {
 				sh.Error(list, err)
 			}
 		}
-		if err := a.Join(ctx, "s", "g", admin.Settings{Set: []display.Text{"BATCH", "5"}}, 0); err == nil || sh.Do("XINFO GROUPS s") != "[]" {
+		if _, err := a.Join(ctx, "s", "g", admin.Settings{Set: []display.Text{"BATCH", "5"}}, 0); err == nil || sh.Do("XINFO GROUPS s") != "[]" {
 			sh.Error(err, sh.Do("XINFO GROUPS s"))
 		}
 	})

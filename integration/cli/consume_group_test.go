@@ -2,9 +2,11 @@ package cli
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 func TestConsumeRetriesAKeyBeforeItsTombstone(t *testing.T) {
@@ -66,6 +68,54 @@ func TestConsumeMakesOnlyNewGroupsOfProgramsWorkQueues(t *testing.T) {
 			if !strings.Contains(info, row.ackWait) || strings.Contains(info, "ACKWAIT") != (row.ackWait != "") {
 				sh.Errorf("got %s, want %q", info, row.ackWait)
 			}
+		}
+	})
+}
+
+func TestCommandsReportANewGroupThatHoldsEntries(t *testing.T) {
+	onEachKind(t, "stream topic", func(sh *node.Shell) {
+		const advice = "millrace group delete s 'a crew'"
+		const consume, create = "millrace consume s -n 1 -g 'a crew' ", "millrace group create s 'a crew' "
+		for _, row := range []struct {
+			settings, line string
+			holds          bool
+		}{
+			{"MAXLEN 1000", consume + "--exec true", true},
+			{"MAXLEN 1000", consume + "--ack-wait 1s", true},
+			{"MAXLEN 1000", create + "--ack-wait 1s", true},
+			{"MAXLEN 1000", create + "&& " + consume + "--exec true", true}, // it converts the plain group
+			{"MAXLEN 1000 ACKED", consume, true},
+			{"MAXLEN 1000", consume, false},
+			{"MAXLEN 1000", create, false},
+			{"MAXLEN 1000", create + "--ack-wait 1s > first && " + consume + "--exec true", false},
+			{"", consume + "--exec true", false},
+			{"COMPACTBY k", consume, true},
+		} {
+			sh.Do("DEL s")
+			if strings.HasSuffix(sh.Name(), "topic") {
+				sh.Do("XQ.TOPIC s SHARDS 4 KEY k")
+			}
+			sh.Do("XADD s * k 1")
+			sh.Do("XQ.SET s " + row.settings)
+
+			if out := sh.Succeeds(row.line); strings.HasSuffix(out, advice+"\n") != row.holds {
+				sh.Errorf("with %q, %s prints %q; want the advice at its end: %t", row.settings, row.line, out, row.holds)
+			}
+			sh.Succeeds(advice + " --yes")
+		}
+
+		worker := sh.Start("exec millrace consume s -g stopped --exec echo -- ran")
+		worker.Awaits("ran\n")
+		must.OK(sh, worker.Process.Signal(syscall.SIGTERM))
+		worker.Exits(0, "millrace group delete s stopped")
+	})
+}
+
+func TestGroupThatExpiresIsNotReported(t *testing.T) {
+	onEachKind(t, "stream", func(sh *node.Shell) {
+		sh.Succeeds("millrace stream create s --max-len 1000")
+		if out := sh.Succeeds("millrace group create s g --ack-wait 1s --group-idle 1h"); strings.Contains(out, "group delete") {
+			sh.Errorf("got %q, want no advice", out)
 		}
 	})
 }

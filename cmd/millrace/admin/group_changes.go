@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -28,7 +27,12 @@ func (a *Admin) CreateGroup(ctx context.Context, stream, group string, position 
 	if err := a.setUpGroup(ctx, stream, group, settings); err != nil {
 		return Done{}, err
 	}
-	return done(0, "Created group %q.", group), nil
+
+	result := done(0, "Created group %q.", group)
+	if notice := a.holderNotice(ctx, stream, group); notice != "" {
+		result.Message += "\n" + notice
+	}
+	return result, nil
 }
 
 // setUpGroup applies the settings of a group that was just created, or deletes it again.
@@ -55,27 +59,35 @@ func (a *Admin) undoCreate(ctx context.Context, stream, group string, cause erro
 // Join prepares a group for a worker, who need not be allowed to create it. A worker that retries
 // jobs passes an ackWait, which makes a new group a work queue: retention and the order of a
 // compacted stream do not protect the retries of a plain group.
-func (a *Admin) Join(ctx context.Context, stream, group string, settings Settings, ackWait time.Duration) error {
+//
+// If the group has begun to hold entries, Join returns a notice to show when the worker ends, even
+// with an error. It is prepared now, because the end must not wait for a server that is down.
+func (a *Admin) Join(ctx context.Context, stream, group string, settings Settings, ackWait time.Duration) (notice string, _ error) {
 	created, err := a.createOrSet(ctx, stream, group, settings)
+	converted := false
 	if err == nil && ackWait > 0 {
-		err = a.ensureQueue(ctx, stream, group, ackWait, created)
+		converted, err = a.ensureQueue(ctx, stream, group, ackWait, created)
 	}
+
 	if err == nil && created {
 		a.Server.Notify(fmt.Sprintf("Created group %q at the start of stream %q.", group, stream))
 	}
-	return err
+	if created || converted {
+		notice = a.holderNotice(ctx, stream, group)
+	}
+	return notice, err
 }
 
 // ensureQueue makes a new group a work queue. It rejects a group that stays plain if the stream could lose or reorder its jobs.
-func (a *Admin) ensureQueue(ctx context.Context, stream, group string, ackWait time.Duration, created bool) error {
+func (a *Admin) ensureQueue(ctx context.Context, stream, group string, ackWait time.Duration, created bool) (converted bool, _ error) {
 	reply := a.Do(ctx, "XQ.INFO", stream, group)
 	if errcode.IsUnknown(reply.Err()) { // Redis
-		return nil
+		return false, nil
 	}
 	info := xqreply.InfoOf(reply.Val())
 	g, _ := info.Group(group)
 	if _, isQueue := queueopts.Get(g.Settings, "ACKWAIT"); isQueue || reply.Err() != nil {
-		return reply.Err()
+		return false, reply.Err()
 	}
 	risk := riskOfPlainGroup(info.Settings)
 	unused := g.Deliveries == 0 && g.Pending == 0 // perhaps another worker has just created it
@@ -88,26 +100,22 @@ func (a *Admin) ensureQueue(ctx context.Context, stream, group string, ackWait t
 		}
 		err := a.sendChange(ctx, Settings{Set: set}, stream, "GROUP", group)
 		if !errcode.Is(err, errcode.NoPerm) && !errcode.IsUnknown(err) {
-			return err
+			return err == nil, err
 		}
 		a.Server.Notify(fmt.Sprintf("Warning: group %q is no work queue, so retention can delete its unfinished jobs: %v", group, err))
 	}
 	if risk != "" {
-		return fmt.Errorf("group %q is a plain group, but stream %q %s: pass --ack-wait to make the group a work queue", group, stream, risk)
+		return false, fmt.Errorf("group %q is a plain group, but stream %q %s: pass --ack-wait to make the group a work queue", group, stream, risk)
 	}
-	return nil
+	return false, nil
 }
 
 // riskOfPlainGroup describes what a stream's settings can do to the retries of a plain group, or returns "".
 func riskOfPlainGroup(settings []string) string {
-	has := func(token string) bool {
-		_, set := queueopts.Get(settings, token)
-		return set
-	}
 	switch {
-	case has("COMPACTBY"):
+	case hasAny(settings, "COMPACTBY"):
 		return "is compacted, so a retry could apply an old value after a newer one"
-	case slices.ContainsFunc([]string{"MAXLEN", "MAXBYTES", "MAXAGE"}, has) && !has("ACKED") && !has("UNIQUEBY"):
+	case isLimited(settings) && !hasAny(settings, "ACKED", "UNIQUEBY"):
 		return "has a retention limit, which could delete jobs before they finish"
 	}
 	return ""

@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/xq"
 	"github.com/millrace-io/millrace/server/xq/plan"
 	"github.com/millrace-io/millrace/streams"
@@ -129,11 +130,16 @@ func (a *Admin) ListStreams(ctx context.Context, pattern string, limit int) (Str
 
 // CreateStream creates an empty stream, or a topic if it has shards or a key field.
 func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyField string, settings Settings) (Done, error) {
-	if _, err := a.planner(ctx).Describe(name); !errors.Is(err, xq.ErrNoStream) {
-		return Done{}, cmp.Or(err, fmt.Errorf("stream %q already exists: change it with millrace stream set", name))
+	existing, err := a.planner(ctx).Describe(name)
+	if err == nil {
+		return Done{}, alreadyExists(existing, shards, keyField)
 	}
+	if !errors.Is(err, xq.ErrNoStream) {
+		return Done{}, err
+	}
+
 	isTopic := shards != 0 || keyField != ""
-	err := a.checkNewStream(ctx, name, isTopic, keyField, settings)
+	err = a.checkNewStream(ctx, name, isTopic, keyField, settings)
 	if err == nil {
 		err = a.approve(a.planner(ctx).NewStream(settings.Set))
 	}
@@ -153,6 +159,23 @@ func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyFi
 		return Done{}, fmt.Errorf("%s %q was created without its settings (use millrace stream set): %w", kind, name, err)
 	}
 	return done(0, "Created %s %q.", kind, name), nil
+}
+
+// alreadyExists returns the error for a name that is taken, with a way to get what was requested.
+func alreadyExists(s *overview.Stream, shards int, keyField string) error {
+	name := string(s.Name)
+	advice := "create a topic under another name, such as NEW, and copy the entries, without their IDs and groups: " +
+		"millrace tail " + s.Name.InShell() + " --all | millrace produce NEW"
+
+	switch t := s.Topic; {
+	case t == nil && (shards != 0 || keyField != ""):
+		return fmt.Errorf("stream %q already exists, and cannot be converted to a topic: %s", name, advice)
+	case t != nil && shards != 0 && shards != t.InAll:
+		return fmt.Errorf("topic %q already exists, and its number of shards, %d, cannot be changed: %s", name, t.InAll, advice)
+	case t != nil && keyField != "" && keyField != string(t.Key):
+		return fmt.Errorf("topic %q already exists, and its key field, %q, cannot be changed: %s", name, string(t.Key), advice)
+	}
+	return fmt.Errorf("stream %q already exists: change it with millrace stream set", name)
 }
 
 // createEmpty uses a temporary group, because no command creates just an empty stream.
