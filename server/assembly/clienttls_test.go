@@ -184,6 +184,24 @@ func TestRedirectionsKeepToTLS(t *testing.T) {
 	}
 }
 
+func TestFirstTLSClientIsShownTheNode(t *testing.T) {
+	t.Parallel()
+	ca := certtest.New(t)
+	ca.Sign("node", nil)
+	p := start(t, newDisk(), clustered(nil), secured(ca), func(c *config.Config) { c.Routing = config.RoutingRedirect })
+	nc, err := tls.Dial("tcp", p.addrs.tls, ca.Config(""))
+	must.OK(t, err)
+	defer nc.Close()
+
+	c := servertest.NewClient(nc)
+	_, port, _ := net.SplitHostPort(p.addrs.tls)
+	for _, command := range []string{"CLUSTER SLOTS", "CLUSTER SHARDS"} {
+		if got := fmt.Sprint(c.Must(t, command)); !strings.Contains(got, port) {
+			t.Errorf("%s does not name port %s: %s", command, port, got)
+		}
+	}
+}
+
 // HTTPS asks for a certificate as the TLS port does, and knows the user by it. Health checks have none.
 func TestHTTPSAsksForCertificates(t *testing.T) {
 	t.Parallel()

@@ -16,7 +16,7 @@ const stopWithin = 10 * time.Second
 func (n *Node) serve(ctx context.Context, d *acceptor, ready func(addr string)) (err error) {
 	if n.membership != nil {
 		c := n.live.Config()
-		n.membership.Cluster.SetClientAddr(c.ClientAddress(n.addrs.first()), c.ClientTLSAddress(n.addrs.tls))
+		n.membership.Observer.SetClientAddr(c.ClientAddress(n.addrs.first()), c.ClientTLSAddress(n.addrs.tls))
 	}
 	n.memory.Started()
 	d.serveAll()

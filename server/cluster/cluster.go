@@ -318,3 +318,10 @@ func (c *Cluster) SetClientAddr(addr, secure string) {
 	c.mu.Unlock()
 	c.keeperWake.Notify()
 }
+
+// TLSAddr returns the address with TLS that SetClientAddr has set.
+func (c *Cluster) TLSAddr() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.secure
+}

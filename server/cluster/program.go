@@ -46,9 +46,7 @@ func (v *Versions) program(s *meta.State, node uint64) Program {
 
 func (v *Versions) ownProgram() Program {
 	p := v.c.o.Program
-	v.c.mu.Lock()
-	defer v.c.mu.Unlock()
-	p.TLSAddr = v.c.secure
+	p.TLSAddr = v.c.TLSAddr()
 	return p
 }
 

@@ -53,6 +53,13 @@ func (ob *Observer) Poll(ctx context.Context) *cluster.Status {
 	return &s
 }
 
+// SetClientAddr announces this node's addresses, without TLS and with it. TLS clients are shown the
+// node at once, not after the next poll: go-redis would keep an empty topology for a minute.
+func (ob *Observer) SetClientAddr(addr, secure string) {
+	ob.m.Cluster.SetClientAddr(addr, secure)
+	ob.refresh()
+}
+
 // State returns the meta group's state as applied on this node.
 func (ob *Observer) State() *meta.State { return ob.m.Cluster.Meta.State() }
 
@@ -260,6 +267,9 @@ func (ob *Observer) topologyNode(n meta.Node, polled *cluster.Status) commands.C
 				out.Zone = s.Load.Zone
 			}
 		}
+	}
+	if n.ID == ob.m.o.Origin.Node {
+		out.TLS = endpoint(ob.m.Cluster.TLSAddr())
 	}
 	switch {
 	case !up:
