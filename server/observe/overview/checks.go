@@ -2,7 +2,6 @@ package overview
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
@@ -202,16 +201,7 @@ func scheduledJobsCommand(w *stats.GroupWarning) string {
 	if w.Database != 0 {
 		return "XQ.JOBS"
 	}
-	return "millrace job list " + shellWord(w.Stream) + " scheduled --group " + shellWord(w.Group)
-}
-
-// shellWord quotes a name, unless a shell would leave it unchanged.
-func shellWord(name display.Text) string {
-	word := name.String()
-	if word != "" && strings.Trim(strings.ToLower(word), "abcdefghijklmnopqrstuvwxyz0123456789_-.:/") == "" {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	return "millrace job list " + w.Stream.InShell() + " scheduled --group " + w.Group.InShell()
 }
 
 // eachNode checks each node. A node that is down, or runs an older version, has zero values.
