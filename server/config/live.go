@@ -2,10 +2,12 @@ package config
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // Live is the configuration of a running node. Its methods may be called from any goroutine. Hooks
@@ -15,7 +17,7 @@ type Live struct {
 
 	// setMu serializes Set, from the first check to the last hook. It is separate from mu because a hook may wait for a log entry,
 	// which must not block readers, Adopt or SetFact.
-	setMu sync.Mutex
+	setMu syncx.Mutex
 	// start is the configuration at startup. written holds the settings that Rewrite has written. Both are guarded by setMu.
 	start   *Config
 	written map[string]bool
@@ -36,7 +38,7 @@ type Live struct {
 func NewLive(c *Config) *Live {
 	l := &Live{
 		start: c, files: c, hooks: map[string][]func(*Config) error{}, checks: map[string][]func(*Config) error{}, facts: map[string]string{},
-		set: map[string]bool{},
+		set: map[string]bool{}, setMu: syncx.NewMutex(),
 	}
 	l.current.Store(c)
 	l.OnChange("log-level", func(c *Config) error {
@@ -183,19 +185,30 @@ func (l *Live) recordSet(cs changes) {
 	}
 }
 
-// runHooks calls the hooks of the changed settings and returns them. If one fails, the earlier hooks are called again with the old
-// values, in reverse order.
-func (l *Live) runHooks(changes changes, old, next *Config) (done []func(*Config) error, err error) {
-	for _, change := range changes {
+// runHooks calls the hooks of the changed settings, and returns those that can be undone. If one fails,
+// the earlier hooks are called again with the old values, in reverse order.
+//
+// The hooks of requirepass run last, and are never undone: its old value is local to this node, so it may
+// be empty or revoked although the cluster has a password.
+func (l *Live) runHooks(cs changes, old, next *Config) (done []func(*Config) error, err error) {
+	if i := slices.IndexFunc(cs, change.isPassword); i >= 0 {
+		cs = slices.Concat(cs[:i], cs[i+1:], cs[i:i+1])
+	}
+
+	for _, change := range cs {
 		for _, hook := range l.hooksOf(change.parameter, old, next) {
 			if err := hook(next); err != nil {
 				return nil, refused(change.parameter.name, errors.Join(err, undo(done, old)))
 			}
-			done = append(done, hook)
+			if !change.isPassword() {
+				done = append(done, hook)
+			}
 		}
 	}
 	return done, nil
 }
+
+func (c change) isPassword() bool { return c.parameter.name == "requirepass" }
 
 func undo(done []func(*Config) error, old *Config) error {
 	var errs []error

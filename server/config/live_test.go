@@ -270,6 +270,21 @@ func TestRefusingHookUndoesAllChanges(t *testing.T) {
 	}
 }
 
+// To undo the password, its hook would have to set the node's old value, which may be empty.
+func TestFailedSetLeavesThePasswordAlone(t *testing.T) {
+	l := newLive(t)
+	var seen []string
+	l.OnChange("requirepass", func(c *config.Config) error { seen = append(seen, c.RequirePass); return nil })
+	l.OnChange("fsync", func(*config.Config) error { return errors.New("log is read only") })
+
+	if err := l.Set([][2]string{{"requirepass", "new"}, {"appendfsync", "no"}}); err == nil {
+		t.Error("the refused change succeeded")
+	}
+	if len(seen) > 0 {
+		t.Errorf("the password was set to %q, want no change", seen)
+	}
+}
+
 // The hook of a Partition setting waits for a log entry, and applying that entry adopts the value.
 // There must be no deadlock, and the adopted value must not be lost.
 func TestAdoptWhileAHookRuns(t *testing.T) {
