@@ -40,7 +40,8 @@ func internals() []internal {
 		{name: internalSeen, run: infallible(applySeen)},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
 		{name: "tend", run: infallible(func(m *Machine, args [][]byte) { maintainStreams(m, args, nil) }), level: feature.Queues},
-		{name: "user", run: func(m *Machine, args [][]byte) error { return applyUsers(m.state, args) }, level: feature.Users},
+		{name: internalUser, run: applyUsers, level: feature.Users},
+		{name: internalOwnPassword, run: applyOwnPassword, level: feature.UserHistory},
 	}
 }
 
@@ -162,6 +163,8 @@ func settingNamed(s *Settings, name []byte) *int {
 	return nil
 }
 
+const internalUser = "user"
+
 // UserChange is a compare-and-swap of a user's rules: it replaces Was with Rules. An empty Was or Rules means that the user does not
 // exist before or after the change.
 type UserChange struct{ Name, Was, Rules string }
@@ -176,24 +179,28 @@ var (
 
 // ChangeUsers returns the internal command that applies the changes atomically.
 func ChangeUsers(changes ...UserChange) [][]byte {
-	args := [][]byte{[]byte("user")}
+	args := [][]byte{[]byte(internalUser)}
 	for _, c := range changes {
 		args = append(args, []byte(c.Name), []byte(c.Was), []byte(c.Rules))
 	}
 	return args
 }
 
-// ChangedUsers calls fn for each user that a ChangeUsers command names. It ignores other commands.
-func ChangedUsers(args [][]byte, fn func(name string)) {
-	if string(args[0]) != "user" {
-		return
+// changedUsers returns the names of the users that an internal command may change.
+func changedUsers(args [][]byte) (names []string) {
+	switch string(args[0]) {
+	case internalOwnPassword:
+		return []string{DefaultUser}
+	case internalUser:
+		for args = args[1:]; len(args) >= 3; args = args[3:] {
+			names = append(names, string(args[0]))
+		}
 	}
-	for args = args[1:]; len(args) >= 3; args = args[3:] {
-		fn(string(args[0]))
-	}
+	return names
 }
 
-func applyUsers(state *keyspace.State, args [][]byte) error {
+func applyUsers(m *Machine, args [][]byte) error {
+	state := m.state
 	more := 0
 	for rest := args; len(rest) >= 3; rest = rest[3:] {
 		was := state.User(string(rest[0]))
@@ -210,6 +217,14 @@ func applyUsers(state *keyspace.State, args [][]byte) error {
 	}
 	if more > 0 && state.Users()+more > keyspace.MaxUsers {
 		return errTooManyUsers
+	}
+
+	if m.level >= feature.UserHistory {
+		stamp := m.nextStamp()
+		for rest := args; len(rest) >= 3; rest = rest[3:] {
+			m.recordLosses(UserChange{string(rest[0]), string(rest[1]), string(rest[2])}, stamp)
+		}
+		m.trimUserHistory()
 	}
 	for ; len(args) >= 3; args = args[3:] {
 		state.SetUser(string(args[0]), string(args[2]))

@@ -17,6 +17,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/clients/acl"
 	"github.com/millrace-io/millrace/internal/clients/logins"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 )
 
@@ -36,6 +37,8 @@ type Users struct {
 	mu     sync.RWMutex
 	byName map[string]*User
 	own    ownPassword
+	// history is the state's, as of the same log entry as byName.
+	history userHistory
 	// withheld are the commands that no user may call on this node.
 	withheld []string
 	// started is set once the log has been replayed. Only later changes override the node-local password.
@@ -103,8 +106,34 @@ func (u *Users) Login(name, password []byte) *User {
 func (u *Users) Put(name, rules string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	u.updateLocked(name, rules)
+}
+
+// Follow updates the users after an internal command was applied to the state. It reports whether the
+// command concerns users.
+func (u *Users) Follow(state *keyspace.State, args [][]byte) bool {
+	names := changedUsers(args)
+	if len(names) == 0 {
+		return false
+	}
+
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.history = userHistory{state.UserHistory()}
+	for _, name := range names {
+		if string(args[0]) == internalUser {
+			u.updateLocked(name, state.User(name))
+		} else {
+			u.putLocked(name, state.User(name))
+		}
+	}
+	return true
+}
+
+// updateLocked is putLocked for rules that have just been set.
+func (u *Users) updateLocked(name, rules string) {
 	if name == DefaultUser && u.started && strings.HasPrefix(rules, forAllNodes) {
-		u.own.rules, u.own.overrides = nil, revoked
+		u.own.hash, u.own.overrides = "", revoked
 	}
 	u.putLocked(name, rules)
 }
@@ -126,6 +155,7 @@ func (u *Users) Digest() string {
 	for _, name := range slices.Sorted(maps.Keys(u.byName)) {
 		fmt.Fprintf(h, "%q %q\n", name, u.byName[name].rules)
 	}
+	fmt.Fprint(h, u.history.password(keySubstitute))
 	return hex.EncodeToString(h.Sum(nil))
 }
 
@@ -153,7 +183,7 @@ func (u *Users) putLocked(name, rules string) {
 		u.byName[name] = user
 	}
 	user.rules = rules
-	if name == DefaultUser && u.started && !u.own.appliesTo(u.stored(rules)) {
+	if name == DefaultUser && u.started && !u.mayOverrideLocked(u.stored(rules)) {
 		u.own.overrides = revoked
 	}
 	user.rights.Store(u.rightsLocked(name, rules).Without(u.catalog, u.withheld))
@@ -162,8 +192,11 @@ func (u *Users) putLocked(name, rules string) {
 // rightsLocked returns the permissions that a user with these rules has on this node.
 func (u *Users) rightsLocked(name, rules string) *acl.User {
 	rights := u.stored(rules)
-	if name == DefaultUser && u.own.appliesTo(rights) {
-		rights, _ = rights.With(u.catalog, u.own.rules...) // password rules never fail
+	if name != DefaultUser {
+		return rights
+	}
+	if hash := u.overrideLocked(rights); hash != "" {
+		rights, _ = rights.With(u.catalog, "resetpass", "#"+hash) // these rules never fail
 	}
 	return rights
 }
@@ -188,11 +221,12 @@ func (u *Users) Untouched() bool {
 }
 
 // Replace replaces all users with those in the state, and deletes the rest.
-func (u *Users) Replace(each func(fn func(name, rules string) bool)) {
+func (u *Users) Replace(state *keyspace.State) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	u.history = userHistory{state.UserHistory()}
 	there := map[string]bool{}
-	each(func(name, rules string) bool {
+	state.EachUser(func(name, rules string) bool {
 		there[name] = true
 		u.putLocked(name, rules)
 		return true

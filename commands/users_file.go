@@ -13,6 +13,14 @@ import (
 // FileUsers holds the rules of each user in an ACL file, in the form of ACL LIST.
 type FileUsers map[string]string
 
+// Removals has a stamp of the user history for each grant that an edit has removed from a node's ACL
+// file. Its keys are opaque. Nodes store it across restarts.
+//
+// It tells the reversal of an edit from the repetition of one. Suppose that a file changes ann's password
+// from a to b. If it then returns to a, a start applies that, because the file itself had removed a.
+// But if ACL DELUSER has removed b, a node that sees b for the first time must not apply it.
+type Removals map[string]int64
+
 // FileLoad describes how to load an ACL file.
 //
 // A load opens the default user only if the file asks for that. If the file has no line for it, that
@@ -20,26 +28,63 @@ type FileUsers map[string]string
 type FileLoad struct {
 	// Users are the users in the file, and Before those when the node last loaded or saved it.
 	Users, Before FileUsers
-	// All replaces all users. Otherwise only those whose lines differ from Before are changed.
+	// Removals is from the node's last load.
+	Removals Removals
+	// All replaces all users. Otherwise only the differences from Before are applied: see lineEdit.
 	All bool
-	// AtStart keeps the default user's credentials if its line had nopass before, and still has it.
-	// They were set after that line was written.
+	// AtStart, with All, keeps the default user's credentials if its line had nopass before, and still
+	// has it. They were set after that line was written.
 	AtStart bool
 }
 
+// Loaded is the result of a load.
+type Loaded struct {
+	Removals Removals // for the next load
+	// Outdated names the users whose edits were not fully applied, because they would restore a grant
+	// that the user has lost.
+	Outdated []string
+}
+
 // Load changes the users atomically.
-func (u *Users) Load(l FileLoad, log LogUsers) error {
-	return retryOnConflict(func() error {
-		changes := u.changesFor(l)
+func (u *Users) Load(l FileLoad, log LogUsers) (loaded Loaded, err error) {
+	err = retryOnConflict(func() error {
+		var changes []UserChange
+		changes, loaded.Outdated = u.changesFor(l)
 		if len(changes) == 0 {
 			return nil
 		}
 		return log(changes...)
 	})
+	if err != nil {
+		return Loaded{}, err
+	}
+
+	loaded.Removals = u.removalsAfter(l, loaded.Outdated)
+	return loaded, nil
+}
+
+// removalsAfter returns the removals after a load.
+func (u *Users) removalsAfter(l FileLoad, outdated []string) Removals {
+	u.mu.RLock()
+	defer u.mu.RUnlock()
+	removals := Removals{}
+	maps.Copy(removals, l.Removals)
+	for _, name := range append(slices.Collect(maps.Keys(l.Before)), DefaultUser) {
+		if slices.Contains(outdated, name) { // the edit was not applied, so there is nothing to reverse
+			continue
+		}
+		for _, grant := range without(grantsOf(name, l.Before[name]).all(), grantsOf(name, l.Users[name]).all()) {
+			id := grantID(name, grant)
+			if stamp := u.history.stamp(keyLost + id); stamp != 0 {
+				removals[id] = stamp
+			}
+		}
+	}
+	return removals
 }
 
 // changesFor returns the changes that a load makes to the state, in the order of the names.
-func (u *Users) changesFor(l FileLoad) (changes []UserChange) {
+func (u *Users) changesFor(l FileLoad) (changes []UserChange, outdated []string) {
 	u.mu.RLock()
 	defer u.mu.RUnlock()
 	names := slices.Collect(maps.Keys(u.byName))
@@ -49,40 +94,149 @@ func (u *Users) changesFor(l FileLoad) (changes []UserChange) {
 		if !l.All && l.Users[name] == l.Before[name] {
 			continue
 		}
+
 		change := UserChange{Name: name, Rules: l.Users[name]}
 		if user := u.byName[name]; user != nil {
 			change.Was = user.rules
 		}
-		if name == DefaultUser {
-			change.Rules = u.defaultAfterLocked(l, change.Was)
+		switch {
+		case name == DefaultUser && change.Rules == "":
+			change.Rules = u.withoutPasswordsLocked(change.Was, u.stored(l.Before[name]).Passwords())
+		case change.Rules != "" && !l.All:
+			var refused bool
+			change.Rules, refused = u.editedLocked(l, name, change.Was)
+			if refused {
+				outdated = append(outdated, name)
+			}
+		case name == DefaultUser && l.AtStart:
+			change.Rules = u.defaultAtStart(l, change.Was)
 		}
 		if change.Rules != change.Was {
 			changes = append(changes, change)
 		}
 	}
-	return changes
+	return changes, outdated
 }
 
-// defaultAfterLocked returns the default user's rules after a load. was are its rules in the state.
-func (u *Users) defaultAfterLocked(l FileLoad, was string) string {
+// defaultAtStart returns the default user's rules after a start that replaces all users. was are its
+// rules in the state.
+func (u *Users) defaultAtStart(l FileLoad, was string) string {
 	line, before := l.Users[DefaultUser], l.Before[DefaultUser]
-	if line == "" {
-		return u.withoutPasswordsLocked(was, u.stored(before).Passwords())
-	}
-	current, next := u.stored(was), u.stored(line)
-	stillOpen := before != "" && u.stored(before).Open() && next.Open()
-	if !l.AtStart || !stillOpen || current.Open() {
+	stillOpen := before != "" && u.stored(before).Open() && u.stored(line).Open()
+	if !stillOpen || u.stored(was).Open() {
 		return line
 	}
-	credentials := []string{"resetpass", current.Flags()[0]} // on or off
-	if current.AnyPassword() {
-		credentials[0] = "nopass"
+
+	next := grantsOf(DefaultUser, was)
+	next.permissions = grantsOf(DefaultUser, line).permissions
+	return u.rulesOf(next)
+}
+
+// rulesOf returns grants in the form of ACL LIST.
+func (u *Users) rulesOf(g grants) string { return u.stored(strings.Join(g.all(), " ")).String() }
+
+// editedLocked returns a user's rules after a start has applied its added or changed line. was are its
+// rules in the state.
+func (u *Users) editedLocked(l FileLoad, name, was string) (rules string, refused bool) {
+	e := lineEdit{line: grantsOf(name, l.Users[name]), current: grantsOf(name, was)}
+	if before := l.Before[name]; before != "" {
+		e.before = grantsOf(name, before)
 	}
-	for _, hash := range current.Passwords() {
-		credentials = append(credentials, "#"+hash)
+
+	has := e.current
+	substitute := u.history.password(keySubstitute)
+	if name == DefaultUser && substitute != "" {
+		has.passwords = []string{"#" + substitute}
 	}
-	next, _ = next.With(u.catalog, credentials...) // these rules never fail
-	return next.String()
+	wasLost := func(grant string) bool {
+		id := grantID(name, grant)
+		return u.history.stamp(keyLost+id) > l.Removals[id]
+	}
+	for _, grant := range without(e.line.all(), has.all()) {
+		switch {
+		case slices.Contains(e.before.all(), grant):
+			e.lost = append(e.lost, grant)
+		case wasLost(grant):
+			e.lost = append(e.lost, grant)
+			refused = true
+		}
+	}
+	e.removed = without(e.before.passwords, e.line.passwords)
+	if e.addsLostPassword() { // the cluster has had this edit, so a password that has returned since stays
+		e.removed = slices.DeleteFunc(e.removed, wasLost)
+	}
+
+	next := e.apply()
+	switch {
+	case next.permissions == "":
+		return "", true
+	case slices.Equal(next.all(), e.current.all()):
+		return was, refused
+	case slices.Equal(next.all(), e.line.all()):
+		return l.Users[name], refused
+	case substitute != "" && name == DefaultUser && !slices.Equal(next.passwords, e.current.passwords) && !e.addsPassword():
+		next.passwords = has.passwords // the change ends the substitution, and must not revive the replaced passwords
+	}
+	return u.rulesOf(next), refused
+}
+
+// lineEdit is an added or changed line of an ACL file, at a start. It is merged into the user: what the
+// edit has not touched stays as it is, what it removes goes, and what it adds is granted unless it is
+// lost.
+type lineEdit struct {
+	before, line grants // before is zero for an added line
+	current      grants
+	// lost has the grants in line that the user once had. They stay lost, unless the edit reverses
+	// their removal from this node's file.
+	lost []string
+	// removed has the passwords that the edit takes from the user.
+	removed []string
+}
+
+// apply returns the user after the edit. It is zero if the user stays deleted.
+func (e lineEdit) apply() grants {
+	if e.current.permissions == "" {
+		if len(e.lost) > 0 && !e.addsPassword() {
+			return grants{}
+		}
+		return grants{e.line.on, without(e.line.passwords, e.lost), e.line.permissions}
+	}
+
+	next := grants{e.current.on, e.passwords(), e.current.permissions}
+	if e.isAdded() || e.line.on != e.before.on {
+		next.on = e.line.on && !slices.Contains(e.lost, "on")
+	}
+	if next.on && !e.current.on && !slices.Contains(e.line.passwords, "nopass") { // enabling a user must not open it
+		next.passwords = without(next.passwords, []string{"nopass"})
+	}
+	if e.line.permissions != e.before.permissions && !slices.Contains(e.lost, e.line.permissions) {
+		next.permissions = e.line.permissions
+	}
+	return next
+}
+
+func (e lineEdit) isAdded() bool { return e.before.permissions == "" }
+
+// addsPassword reports whether the line has a password, or nopass, that is new to the user.
+func (e lineEdit) addsPassword() bool {
+	return len(without(without(e.line.passwords, e.lost), e.current.passwords)) > 0
+}
+
+// addsLostPassword reports whether the edit adds a password, or nopass, that the user has lost.
+func (e lineEdit) addsLostPassword() bool {
+	added := without(e.line.passwords, e.before.passwords)
+	return len(without(added, e.lost)) < len(added)
+}
+
+// passwords returns the passwords of an existing user after the edit.
+func (e lineEdit) passwords() []string {
+	if e.addsPassword() {
+		return without(e.line.passwords, e.lost)
+	}
+	if e.isAdded() && !e.addsLostPassword() && !slices.Contains(e.line.passwords, "nopass") {
+		return without(e.current.passwords, []string{"nopass"})
+	}
+	return without(e.current.passwords, e.removed)
 }
 
 // withoutPasswordsLocked returns the default user's rules without some passwords. A node-local
@@ -93,7 +247,7 @@ func (u *Users) withoutPasswordsLocked(rules string, hashes []string) string {
 		return rules
 	}
 	rights := u.rightsLocked(DefaultUser, rules)
-	if u.own.rules != nil && u.own.appliesTo(u.stored(rules)) {
+	if u.overrideLocked(u.stored(rules)) != "" {
 		return rights.String()
 	}
 	for _, hash := range rights.Passwords() {

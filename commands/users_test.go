@@ -1,12 +1,17 @@
 package commands_test
 
 import (
+	"errors"
+	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // blind lists the commands that need write permission for a key, but not read permission. Their replies reveal nothing about the key's
@@ -67,12 +72,62 @@ func TestACLFileOfNewerServers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = users.Load(commands.FileLoad{Users: file}, func(changes ...commands.UserChange) error {
+	_, err = users.Load(commands.FileLoad{Users: file}, func(changes ...commands.UserChange) error {
 		got = changes
 		return nil
 	})
 	if err != nil || len(got) != 1 || got[0].Name != "ann" || got[0].Rules != "on nopass sanitize-payload ~* &* +@all -@array" {
 		t.Errorf("%+v, %v", got, err)
+	}
+}
+
+// changeUsers applies a change of users to a machine and to a node's copy of them.
+func changeUsers(m *commands.Machine, users *commands.Users) commands.LogUsers {
+	return func(changes ...commands.UserChange) error {
+		args := commands.ChangeUsers(changes...)
+		err := m.ApplyInternal(commands.Request{Args: args}, 0)
+		users.Follow(m.State(), args)
+		return err
+	}
+}
+
+func machineWithUsers(level uint32) (*commands.Machine, *commands.Users) {
+	m := commands.NewMachine(commandstest.Table(), 1, slog.New(slog.DiscardHandler))
+	m.AtLevel(level)
+	return m, commands.NewUsers(commandstest.Table())
+}
+
+func TestUserHistoryNeedsItsLevel(t *testing.T) {
+	for level, want := range map[uint32]bool{feature.UserHistory - 1: false, feature.UserHistory: true} {
+		m, users := machineWithUsers(level)
+		must.OK(t, users.ChangePassword("x", changeUsers(m, users)))
+		if got := m.State().UserHistory().Len() > 0; got != want {
+			t.Errorf("at level %d, the state has a history: %v, want %v", level, got, want)
+		}
+	}
+}
+
+func TestUserHistoryForgetsTheOldestLosses(t *testing.T) {
+	m, users := machineWithUsers(feature.Newest)
+	log := changeUsers(m, users)
+	const rules = "on nopass sanitize-payload resetchannels -@all" // three grants
+	for batch := range 34 {
+		var create, remove []commands.UserChange
+		for i := range 1000 {
+			name := fmt.Sprint(batch, "-", i)
+			create = append(create, commands.UserChange{Name: name, Rules: rules})
+			remove = append(remove, commands.UserChange{Name: name, Was: rules})
+		}
+		must.OK(t, errors.Join(log(create...), log(remove...)))
+	}
+	if got := m.State().UserHistory().Len(); got != 90_000 {
+		t.Errorf("the history has %d keys, want 90000", got)
+	}
+
+	loaded, err := users.Load(commands.FileLoad{Users: commands.FileUsers{"0-0": rules, "5-0": rules, "33-0": rules}}, log)
+	must.OK(t, err)
+	if want := []string{"33-0", "5-0"}; !slices.Equal(loaded.Outdated, want) {
+		t.Errorf("the outdated users are %v, want %v", loaded.Outdated, want)
 	}
 }
 

@@ -57,6 +57,7 @@ func (n *Node) runComponents(ctx, lifetime context.Context, ready func(addr stri
 	if err != nil {
 		err = n.life.cause(starting, err)
 	} else {
+		n.tryReportPassword(starting, loadsAll(n.live.Config(), n.usersRecord.file()))
 		n.archiver.AwaitStart(ctx)
 		n.runConfigured(runCtx, &wg)
 		err = n.serve(ctx, d, ready)

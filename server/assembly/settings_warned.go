@@ -54,7 +54,7 @@ func (n *Node) warnOpen(c *config.Config) {
 func (n *Node) warnRevoked(c *config.Config) {
 	rights := n.users.Named(commands.DefaultUser).Rights()
 	if c.RequirePass != "" && rights.On() && !rights.Accepts([]byte(c.RequirePass)) {
-		n.logger.Warn("ignoring requirepass, because the password was changed after this node first started with it: "+
+		n.logger.Warn("ignoring requirepass, because the password was changed after this value was first used: "+
 			"set the current password, or a new one if that is lost", "code", "config-password-revoked")
 	}
 }

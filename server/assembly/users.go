@@ -2,13 +2,16 @@ package assembly
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	iofs "io/fs"
 	"os"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/textfile"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
@@ -37,7 +40,7 @@ func (n *Node) loadUsers() error {
 	before := n.usersRecord.file()
 	unrecorded := before == nil && !n.users.Untouched() // the node has just joined, or was upgraded or restored
 	switch {
-	case n.role.Get().Role != meta.Leads || n.partitions.Follows():
+	case !n.leads():
 		if !unrecorded {
 			file = nil
 		}
@@ -45,19 +48,24 @@ func (n *Node) loadUsers() error {
 		return err
 	case file.Source == "" && before != nil && before.Source != sourceOf(c): // no file is configured any more
 		file = nil
+	case unrecorded && !loadsAll(c, file):
+		n.warnUnloaded(file)
 	default:
-		load := commands.FileLoad{Users: file.Users, Before: before.users(), AtStart: true}
-		load.All = c.ACLFileLoad == config.ACLFileAlways && len(file.Users) > 0
-		if unrecorded && !load.All {
-			n.warnUnloaded(file)
-			break
-		}
-		err = n.users.Load(load, func(changes ...commands.UserChange) error {
-			n.logger.Info("loading users from file", "path", cmp.Or(file.Source, sourceOf(c)), "changed", len(changes))
+		load := before.loadOf(file)
+		load.All, load.AtStart = loadsAll(c, file), true
+		path := cmp.Or(file.Source, sourceOf(c))
+		loaded, err := n.users.Load(load, func(changes ...commands.UserChange) error {
+			n.logger.Info("loading users from file", "path", path, "changed", len(changes))
 			return n.partitions.LogUsers(changes...)
 		})
 		if err != nil {
 			return err
+		}
+
+		file.Removals = loaded.Removals
+		if len(loaded.Outdated) > 0 {
+			n.logger.Warn("ignoring passwords or permissions in the file that these users have lost: run ACL LOAD if the file is current",
+				"code", "config-users-not-loaded", "path", path, "users", loaded.Outdated)
 		}
 	}
 	n.recordUsers(file)
@@ -65,12 +73,54 @@ func (n *Node) loadUsers() error {
 	return nil
 }
 
+// leads reports whether the node belongs to a primary, whose configuration may change the users.
+func (n *Node) leads() bool { return n.role.Get().Role == meta.Leads && !n.partitions.Follows() }
+
+// loadsAll reports whether a start replaces all users with those in the file.
+func loadsAll(c *config.Config, file *usersFile) bool {
+	return c.ACLFileLoad == config.ACLFileAlways && len(file.users()) > 0
+}
+
+// reportWithin is how long a node waits for the log to accept the report of its requirepass.
+const reportWithin = 5 * time.Second
+
+// reportPassword records in the log which requirepass is in effect on this node, if that has changed.
+// loaded means that the node has just loaded its whole ACL file. The report never raises the feature
+// level.
+func (n *Node) reportPassword(ctx context.Context, loaded bool) error {
+	if level, _ := n.partitions.Levels(); level < feature.UserHistory || !n.leads() {
+		return nil
+	}
+	self, err := n.disk.DataDir.Node().Number()
+	if err != nil {
+		return err
+	}
+
+	report := commands.PasswordReport{Node: fmt.Sprint(self), File: n.usersRecord.file().users(), Loaded: loaded}
+	if n.membership != nil {
+		for _, member := range n.membership.Cluster.Meta.State().Nodes() {
+			report.Members = append(report.Members, fmt.Sprint(member.ID))
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, reportWithin)
+	defer cancel()
+	return n.users.ReportOwnPassword(report, func(args [][]byte) error { return n.partitions.LogUsersCommand(ctx.Done(), args) })
+}
+
+// tryReportPassword only logs a failure of reportPassword, so that a node with a full disk starts.
+func (n *Node) tryReportPassword(ctx context.Context, loaded bool) {
+	if err := n.reportPassword(ctx, loaded); err != nil && ctx.Err() == nil {
+		n.logger.Warn("cannot record requirepass in the log; retrying in a minute", "code", "config-users-not-recorded", "err", err)
+	}
+}
+
 // warnUnloaded warns if the users differ from those of a file that the node has only recorded.
 func (n *Node) warnUnloaded(file *usersFile) {
 	if len(file.Users) == 0 {
 		return
 	}
-	_ = n.users.Load(commands.FileLoad{Users: file.Users, All: true}, func(changes ...commands.UserChange) error { // it changes nothing, so it cannot fail
+	_, _ = n.users.Load(commands.FileLoad{Users: file.Users, All: true}, func(changes ...commands.UserChange) error { // it changes nothing, so it cannot fail
 		n.logger.Warn("keeping the stored users, which differ from those in the file: run ACL LOAD to replace them",
 			"code", "config-users-not-loaded", "path", file.Source, "differing", len(changes))
 		return nil
@@ -101,7 +151,7 @@ func (n *Node) parseUsers(source, text string) (*usersFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &usersFile{source, users}, nil
+	return &usersFile{Source: source, Users: users}, nil
 }
 
 // needsPassword reports whether clients must log in. known is false while a starting node may still
@@ -127,11 +177,20 @@ func (no node) LoadACLFile() error {
 	if err != nil {
 		return err
 	}
-	err = no.n.users.Load(commands.FileLoad{Users: file.Users, Before: no.n.usersRecord.file().users(), All: true}, no.LogUsers)
-	if err == nil {
-		no.n.recordUsers(file)
+
+	load := no.n.usersRecord.file().loadOf(file)
+	load.All = true
+	loaded, err := no.n.users.Load(load, no.LogUsers)
+	if err != nil {
+		return err
 	}
-	return err
+
+	file.Removals = loaded.Removals
+	no.n.recordUsers(file)
+	if no.n.readOnly() != nil { // then the load has changed nothing
+		return nil
+	}
+	return no.n.reportPassword(context.Background(), true)
 }
 
 func readACLFile(path string) (string, error) {
@@ -161,8 +220,12 @@ func (no node) SaveACLFile() error {
 		return err
 	}
 	file, err := no.n.parseUsers(no.ACLFile(), text)
-	if err == nil {
-		no.n.recordUsers(file)
+	if err != nil {
+		return err
 	}
-	return err
+
+	// What the saved file lacks is no removal: a deployment that puts the old file back must not revive it.
+	file.Removals = no.n.usersRecord.file().removals()
+	no.n.recordUsers(file)
+	return nil
 }

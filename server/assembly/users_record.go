@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 )
@@ -39,10 +40,12 @@ type usersJSON struct {
 	Digest string `json:"digest,omitempty"`
 }
 
-// usersFile is the content of an ACL file, or the user lines of a redis.conf. It is immutable.
+// usersFile is the content of an ACL file, or the user lines of a redis.conf. It is immutable once it is recorded.
 type usersFile struct {
 	Source string             `json:"source,omitempty"` // empty if no file is configured
 	Users  commands.FileUsers `json:"users,omitempty"`
+	// Removals is what edits have removed from the file. Version 0.9.0 ignores it.
+	Removals commands.Removals `json:"removals,omitempty"`
 }
 
 func (f *usersFile) users() commands.FileUsers {
@@ -50,6 +53,18 @@ func (f *usersFile) users() commands.FileUsers {
 		return nil
 	}
 	return f.Users
+}
+
+func (f *usersFile) removals() commands.Removals {
+	if f == nil {
+		return nil
+	}
+	return f.Removals
+}
+
+// loadOf describes the load of next, which follows f. f may be nil.
+func (f *usersFile) loadOf(next *usersFile) commands.FileLoad {
+	return commands.FileLoad{Users: next.Users, Before: f.users(), Removals: f.removals()}
 }
 
 func (r *usersRecord) file() *usersFile {
@@ -84,14 +99,20 @@ func (n *Node) knowsUsers() bool {
 	return n.usersRecord.content.Digest == n.users.Digest()
 }
 
-// recordChanges records the changes that other nodes make to the users, until ctx ends.
+// recordChanges records the changes that other nodes make to the users, until ctx ends. It also repeats
+// the report of requirepass, which a higher feature level, a promotion or a removed member can make due.
 func (n *Node) recordChanges(ctx context.Context) {
+	report := time.Tick(time.Minute)
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-n.users.Changed():
 			n.recordUsers(nil)
+		case <-report:
+			if n.readOnly() == nil {
+				n.tryReportPassword(ctx, false)
+			}
 		}
 	}
 }

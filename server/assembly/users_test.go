@@ -10,13 +10,19 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/storage"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 func withPassword(password string) func(*config.Config) {
@@ -127,6 +133,42 @@ func TestCredentialsAcrossRestarts(t *testing.T) {
 			{password: "z", want: "y"},
 			{password: "x", want: "y"},
 		},
+		"a change of permissions restores no password": {
+			{file: "ann on >a", want: "open ann:a", then: "ACL SETUSER ann resetpass >b"},
+			{file: "ann on >a skip-sanitize-payload", want: "open ann:b", then: "ACL DELUSER ann"},
+			{file: "ann on >a", want: "open"},
+		},
+		"a new password enables no user": {
+			{file: "ann on >a", want: "open ann:a", then: "ACL SETUSER ann off"},
+			{file: "ann on >b", want: "open", then: "ACL SETUSER ann on"},
+			{file: "ann on >b", want: "open ann:b"},
+		},
+		"a new password recreates a user": {
+			{file: "ann on >a", want: "open ann:a", then: "ACL DELUSER ann"}, {file: "ann on >a >b", want: "open ann:b"},
+		},
+		"edits are reversed": {
+			{file: "ann on >a", want: "open ann:a"}, {file: "ann on >b", want: "open ann:b"}, {file: "ann on >a", want: "open ann:a"},
+			{file: "ann off >a", want: "open"}, {file: "ann on >a", want: "open ann:a"},
+			{file: empty, want: "open"}, {file: "ann on >a", want: "open ann:a"},
+		},
+		"one of two passwords is removed": {{file: "ann on >a >b", want: "open ann:a ann:b"}, {file: "ann on >b", want: "open ann:b"}},
+		"a password is removed in favor of a revoked one": {
+			{file: "ann on >a", want: "open ann:a", then: "ACL SETUSER ann >b; ACL SETUSER ann <b"},
+			{file: "ann on >b", want: "open", then: "ACL LOAD"},
+			{file: "ann on >b", want: "open ann:b"},
+		},
+		"a deployment overwrites a saved file": {
+			{file: "ann on >a", want: "open ann:a", then: "ACL DELUSER ann; ACL SAVE"}, {file: "ann on >a", want: "open"},
+		},
+		"an added nopass does not open default": {
+			{file: empty, want: "open", then: "CONFIG SET requirepass x"}, {file: "default on nopass", want: "x"},
+		},
+		"requirepass replaces a stored password": {
+			{want: "open", then: "CONFIG SET requirepass x"}, {password: "y", want: "y"}, {want: "y"},
+			{password: "z", want: "z"}, {password: "y", want: "y"}, {want: "y", then: "AUTH y; CONFIG SET requirepass x"}, {want: "x"},
+		},
+		"requirepass is removed in favor of the file": {{file: "default on >x", password: "y", want: "y"}, {file: "default on >x", want: "x"}},
+		"requirepass is removed":                      {{password: "x", want: "x"}, {want: "open"}},
 		"a disabled default is recovered": {
 			{want: "open", then: "ACL SETUSER bob on >b; ACL SETUSER default off"},
 			{file: "ann on >a; default off", always: true, upgraded: true, want: "ann:a"},
@@ -192,6 +234,77 @@ func TestCredentialsAreRevokedWhileANodeIsDown(t *testing.T) {
 	waittest.Until(t, "that node warns", func() bool { return log.Has("config-users-not-loaded") })
 }
 
+func TestStartRepeatsNothingThatTheClusterHasApplied(t *testing.T) {
+	t.Parallel()
+	nodes, disks := threeNodes(t, withPassword("x"), withUsers(t, "bob on >b"))
+	const edited = "user ann on >a ~* &* +@all\nuser bob on >b ~* &* +@all -flushall\n"
+	path := nodes[0].live.Config().ACLFile
+	must.OK(t, os.WriteFile(path, []byte(edited), 0o600))
+	dial(t, nodes[0]).Expect(t, "AUTH x\nACL LOAD\nACL DELUSER ann\nACL SETUSER bob -get\nCONFIG SET requirepass y")
+
+	must.OK(t, nodes[2].stop(t))
+	log := new(servertest.Log)
+	settings := servertest.Config(clustered(nodes[0]), func(c *config.Config) { c.ACLFile = path })
+	restarted := launchHeard(t, disks[2], settings, log).awaitReady(t)
+	if got := logins(restarted); got != "y bob:b" {
+		t.Errorf("the restarted node accepts %q, want y bob:b", got)
+	}
+	dial(t, restarted).Expect(t, "AUTH bob b\nGET k => NOPERM")
+	waittest.Until(t, "the node warns", func() bool { return log.Has("config-users-not-loaded") })
+
+	if got := logins(start(t, newDisk(), withPassword("x"), clustered(nodes[0]))); got != "y bob:b" {
+		t.Errorf("a node that joins with the revoked requirepass accepts %q, want y bob:b", got)
+	}
+}
+
+// The report of requirepass needs a higher level. It must wait for that, and not end the rollback.
+func TestRequirepassIsReportedAfterAnUpgrade(t *testing.T) {
+	servertest.InVirtualTime(t, func(t *testing.T) {
+		disk, network := newDisk(), meshtest.New()
+		launchAt := func(level uint32, password string) *process {
+			o := Outside{FS: disk, Listen: network.Listen, Table: commandstest.TableAt(level)}
+			return launchWith(t, o, servertest.Config(servertest.InBubble, withPassword(password)), new(servertest.Log)).awaitReady(t)
+		}
+		p := launchAt(feature.UserHistory-1, "")
+		must.OK(t, p.users.ChangePassword("x", node{p.Node}.LogUsers))
+		must.OK(t, p.stop(t))
+
+		p = launchAt(feature.Newest, "y")
+		time.Sleep(2 * time.Minute)
+		if _, level := p.partitions.Levels(); level >= feature.UserHistory {
+			t.Errorf("the level has risen to %d", level)
+		}
+		must.OK(t, p.partitions.Upgrade(nil, "test"))
+		time.Sleep(2 * time.Minute)
+		must.OK(t, p.stop(t))
+
+		p = launchAt(feature.Newest, "")
+		if got := logins(p); got != "y" {
+			t.Errorf("without requirepass, the node accepts %q, want y", got)
+		}
+		must.OK(t, p.stop(t))
+	})
+}
+
+func TestRestoreAcceptsNoReplacedPassword(t *testing.T) {
+	t.Parallel()
+	disk := newDisk()
+	p := start(t, disk)
+	dial(t, p).Expect(t, "CONFIG SET requirepass x\nACL SETUSER ann on >a +@all")
+	must.OK(t, p.stop(t))
+	file := backupOf(t, start(t, disk, withPassword("y")))
+
+	for _, partitions := range []int{1, 3} {
+		dir := filepath.Join(t.TempDir(), "data")
+		_, err := offline.Restore(bytes.NewReader(file), dir, offline.RestoreOptions{Partitions: partitions})
+		must.OK(t, err)
+		restored := start(t, vfs.OS(), func(c *config.Config) { c.Dir = dir })
+		if got := logins(restored); got != "y ann:a" {
+			t.Errorf("with %d partitions, the restored node accepts %q, want y ann:a", partitions, got)
+		}
+	}
+}
+
 func TestNodeWithoutAQuorumAcceptsNoRevokedPassword(t *testing.T) {
 	t.Parallel()
 	nodes, disks := threeNodes(t, withPassword("x"))
@@ -226,7 +339,13 @@ func replyFrom(addr, command string) string {
 
 func TestUsersRecordFormat(t *testing.T) {
 	t.Parallel()
-	golden, err := os.ReadFile("testdata/users-1.golden")
+	for _, name := range []string{"users-1.golden", "users-1-removals.golden"} {
+		t.Run(name, func(t *testing.T) { checkUsersRecord(t, name) })
+	}
+}
+
+func checkUsersRecord(t *testing.T, name string) {
+	golden, err := os.ReadFile(filepath.Join("testdata", name))
 	must.OK(t, err)
 	disk := newDisk()
 	must.OK(t, start(t, disk).stop(t))

@@ -13,7 +13,13 @@ import (
 // LogUsers changes users, which are part of partition 0's state. It blocks until the change is applied locally and visible in
 // Options.Users.
 func (s *Set) LogUsers(changes ...commands.UserChange) error {
-	err := s.logInternal(nil, s.All()[:1], "changing users", commands.ChangeUsers(changes...))
+	return s.LogUsersCommand(nil, commands.ChangeUsers(changes...))
+}
+
+// LogUsersCommand is like LogUsers for any internal command that concerns users. It also returns when
+// stop is closed. stop may be nil.
+func (s *Set) LogUsersCommand(stop <-chan struct{}, args [][]byte) error {
+	err := s.logInternal(stop, s.All()[:1], "changing users", args)
 	if err != nil && err.Error() == commands.ErrUserChanged.Error() {
 		return commands.ErrUserChanged // the reply carries only the error's text
 	}

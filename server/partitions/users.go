@@ -1,7 +1,6 @@
 package partitions
 
 import (
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -10,12 +9,7 @@ import (
 
 // usersChanged updates the node's copy of the users that an internal command has changed.
 func (s *stateMachine) usersChanged(r *replication.Request) {
-	changed := false
-	commands.ChangedUsers(r.Args, func(name string) {
-		s.users.Put(name, s.Commands.State().User(name))
-		changed = true
-	})
-	if changed {
+	if s.users.Follow(s.Commands.State(), r.Args) {
 		s.enforceRights()
 	}
 }
@@ -23,7 +17,7 @@ func (s *stateMachine) usersChanged(r *replication.Request) {
 // usersReplaced reloads all users after the state was replaced.
 func (s *stateMachine) usersReplaced() {
 	if s.users != nil {
-		s.users.Replace(s.Commands.State().EachUser)
+		s.users.Replace(s.Commands.State())
 		s.enforceRights()
 	}
 }

@@ -146,4 +146,5 @@ const (
 	WholePackSweeps = 10 // After a held job, retention removes packs without reading them, and loads only a few in a step.
 	TrimSparesJobs  = 10 // Retention leaves the pending entries of work queues alone, even if a command has deleted their entries.
 	MissedEntries   = 10 // A group counts the entries that retention deletes too early. With many groups, maintenance does that trim.
+	UserHistory     = 10 // The state records what users have lost, and the requirepass of each node.
 )

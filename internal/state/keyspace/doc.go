@@ -46,6 +46,7 @@
 //	scarce  MaxBacklog, unless it is 0; from feature level 8 on
 //	users   length-prefixed users in order of name, each: length of the
 //	        name, name, rules; about 256 KiB per section
+//	user history  like users, with the keys and values of UserHistory; from feature level 10 on
 //	scripts  length-prefixed scripts in order of hash, each: log index of the last
 //	        use (0: kept until SCRIPT FLUSH), hash in 40 characters, text; about 256 KiB per section
 //	libraries  length-prefixed libraries in order of name, each: length of the

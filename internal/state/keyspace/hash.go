@@ -12,7 +12,7 @@ func (st *State) Hash() uint64 { return st.LiveHash(0) }
 // LiveHash returns the hash of the keys visible to a reader at now. It omits keys past their deadline, so it does not depend on
 // whether they have been deleted yet.
 func (st *State) LiveHash(now int64) uint64 {
-	return (&View{dbs: st.dbs, settings: st.settings, users: &st.users, scripts: &st.scripts, libraries: st.libraries, packs: st.sums.Packs > 0, maxBacklog: st.maxBacklog}).hash(now)
+	return (&View{dbs: st.dbs, settings: st.settings, users: &st.users, userHistory: &st.userHistory, scripts: &st.scripts, libraries: st.libraries, packs: st.sums.Packs > 0, maxBacklog: st.maxBacklog}).hash(now)
 }
 
 // Hash returns the hash that the state had when the view was taken.

@@ -27,12 +27,14 @@ func Redistribute(from []*State, n int, to func(from int, slot uint16) int) []*V
 	views := make([]*View, n)
 	for i := range views {
 		views[i] = &View{dbs: make([]*DB, databases), settings: from[0].settings, users: new(userTree), scripts: scripts, libraries: libraries}
+		views[i].userHistory = new(trees.Map[string])
 		views[i].sharding = sharding.withoutChanges()
 		for j := range databases {
 			views[i].dbs[j] = &DB{index: j}
 		}
 	}
 	views[0].users = &from[0].users
+	views[0].userHistory = &from[0].userHistory
 	for number, st := range from {
 		for i, d := range st.dbs {
 			d.Each(func(k *Key) bool {

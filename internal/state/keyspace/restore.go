@@ -99,6 +99,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return rs.scarce(body)
 	case sectionUsers:
 		return eachPart(body, rs.named(&rs.st.users))
+	case sectionUserHistory:
+		return eachPart(body, rs.named(&rs.st.userHistory))
 	case sectionScripts:
 		return eachPart(body, rs.script)
 	case sectionLibraries:

@@ -43,11 +43,12 @@ const (
 	sectionScarce
 	sectionTrimmed
 	sectionWorkflows
+	sectionUserHistory
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed", "scarce", "trimmed", "workflows"}
-	if kind < sectionHeader || kind > sectionWorkflows {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes", "broadcast", "names", "index", "indexed", "scarce", "trimmed", "workflows", "user history"}
+	if kind < sectionHeader || kind > sectionUserHistory {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]

@@ -63,6 +63,9 @@ func (v *View) write(w SectionWriter, now int64) error {
 	if err := s.writeNamed(sectionUsers, v.users); err != nil {
 		return err
 	}
+	if err := s.writeNamed(sectionUserHistory, v.userHistory); err != nil {
+		return err
+	}
 	if err := s.writeScripts(v.scripts); err != nil {
 		return err
 	}

@@ -165,7 +165,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions are kept, because every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-8.golden": goldenBroadcast(), "snapshot-scarce.golden": goldenScarce(), "snapshot-trimmed.golden": goldenTrimmed(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-names.golden": goldenNames(), "snapshot-dedup.golden": goldenDedup(), "snapshot-workflows.golden": goldenWorkflows(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-8.golden": goldenBroadcast(), "snapshot-scarce.golden": goldenScarce(), "snapshot-user-history.golden": goldenUserHistory(), "snapshot-trimmed.golden": goldenTrimmed(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-names.golden": goldenNames(), "snapshot-dedup.golden": goldenDedup(), "snapshot-workflows.golden": goldenWorkflows(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))
@@ -175,6 +175,15 @@ func TestGoldenSnapshot(t *testing.T) {
 	if restored(t, unpack(old)).Hash() != goldenState1().Hash() {
 		t.Error("the golden file of version 1 restores a different state")
 	}
+}
+
+func goldenUserHistory() *keyspace.State {
+	st := goldenState()
+	st.SetUserHistory("latest", "1800000000000")
+	st.SetUserHistory("lost 0123456789abcdef0123456789abcdef", "1800000000000")
+	st.SetUserHistory("substitute", "gone")
+	st.SetUserHistory("substitute", "")
+	return st
 }
 
 func goldenBroadcast() *keyspace.State {

@@ -23,6 +23,7 @@ type State struct {
 	broadcast                 *Broadcast
 	maxBacklog                int
 	users                     userTree
+	userHistory               userTree
 	scripts                   scriptTree
 	libraries                 *Libraries
 	evalScripts               int     // number of scripts cached by EVAL rather than by SCRIPT LOAD

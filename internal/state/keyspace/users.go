@@ -3,6 +3,7 @@ package keyspace
 import (
 	"encoding/binary"
 	"errors"
+	"iter"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/trees"
@@ -44,7 +45,50 @@ func (st *State) SetUser(name, rules string) {
 	st.changed = true
 }
 
-// writeNamed writes a map of names to texts (user rules or library sources), if it is not empty, in sections of about 256 KiB.
+// UserHistory is an immutable copy of what the state remembers about earlier users and passwords.
+// Package commands defines its keys and values. The zero value is empty.
+type UserHistory struct{ values *trees.Map[string] }
+
+// UserHistory returns the history in constant time. It has the same concurrency rules as View.
+func (st *State) UserHistory() UserHistory { return UserHistory{trees.CopyMap(&st.userHistory)} }
+
+// SetUserHistory sets a key of the history. An empty value deletes the key.
+func (st *State) SetUserHistory(key, value string) {
+	if value == "" {
+		trees.OfMap(&st.userHistory).Delete(key)
+	} else {
+		trees.OfMap(&st.userHistory).Set(key, value)
+	}
+	st.changed = true
+}
+
+// Get returns the value of a key, or "".
+func (h UserHistory) Get(key string) string {
+	if h.values == nil {
+		return ""
+	}
+	value, _ := trees.OfMap(h.values).Get(key)
+	return value
+}
+
+// Len returns the number of keys.
+func (h UserHistory) Len() int {
+	if h.values == nil {
+		return 0
+	}
+	return trees.OfMap(h.values).Len()
+}
+
+// Keys returns the keys in order.
+func (h UserHistory) Keys() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if h.values != nil {
+			trees.OfMap(h.values).Scan(func(key, _ string) bool { return yield(key) })
+		}
+	}
+}
+
+// writeNamed writes a map of names to texts (such as user rules or library sources), if it is not empty, in sections of about 256 KiB.
 func (s *snapshotter) writeNamed(kind uint8, texts *trees.Map[string]) (err error) {
 	trees.OfMap(texts).Scan(func(name, text string) bool {
 		s.body = binary.AppendUvarint(s.body[:0], uint64(len(name)))
@@ -58,7 +102,7 @@ func (s *snapshotter) writeNamed(kind uint8, texts *trees.Map[string]) (err erro
 	return s.flush()
 }
 
-// named returns a function that decodes one user or function library from a snapshot section, and adds it to texts.
+// named returns a function that decodes one name and its text from a snapshot section, and adds it to texts.
 func (rs *restorer) named(texts *trees.Map[string]) func(part []byte) error {
 	return func(part []byte) error {
 		d := decode.Reader{Rest: part}

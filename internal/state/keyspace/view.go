@@ -15,7 +15,8 @@ type View struct {
 	packs     bool // at least one stream has a pack
 	blocks    bool // at least one pack is shared
 
-	maxBacklog int
+	maxBacklog  int
+	userHistory *trees.Map[string]
 
 	topicClock uint64
 	generation *Generation
@@ -47,6 +48,7 @@ func (st *State) View() *View {
 	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, ownership: st.ownership, users: trees.CopyMap(&st.users), scripts: trees.CopyMap(&st.scripts), libraries: st.libraries, packs: st.sums.Packs > 0}
 	v.blocks, v.sharding = st.sums.Blocks > 0, st.sharding
 	v.topicClock, v.broadcast, v.maxBacklog = st.topicClock, st.broadcast, st.maxBacklog
+	v.userHistory = trees.CopyMap(&st.userHistory)
 	if st.generation == nil {
 		st.generation = new(Generation)
 	}
