@@ -281,6 +281,10 @@ func (w *world) backupFile(node int) (string, error) {
 		return "", err
 	}
 	defer c.Close()
+	return backupFrom(c)
+}
+
+func backupFrom(c *conn) (string, error) {
 	id, err := workload.One(c, "MILLRACE", "BACKUP")
 	if err != nil {
 		return "", err

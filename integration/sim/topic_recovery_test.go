@@ -222,7 +222,7 @@ func (m *member) restore(file string) (*offline.BackupContent, error) {
 	m.disk = vfs.NewMem()
 	return content, fs.WalkDir(os.DirFS(dir), "data", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
-			return errors.Join(err, m.disk.MkdirAll(path, 0o700))
+			return errors.Join(err, m.disk.MkdirAll(path, 0o700), m.disk.SyncDir(filepath.Dir(path)))
 		}
 		b, err := os.ReadFile(filepath.Join(dir, path))
 		if err != nil {
@@ -233,6 +233,6 @@ func (m *member) restore(file string) (*offline.BackupContent, error) {
 			return err
 		}
 		_, err = f.WriteAt(b, 0)
-		return errors.Join(err, f.Close())
+		return errors.Join(err, f.Sync(), f.Close(), m.disk.SyncDir(filepath.Dir(path)))
 	})
 }

@@ -76,6 +76,7 @@ func searches() ([]search, error) {
 			{pkgDir: "integration/settings", run: "^TestWorkflows", args: "-seed=% -seeds=4"},
 			{pkgDir: "integration/sim", run: "^TestWorkflows", args: "-seed=%"},
 		}},
+		{"credentials", []test{{pkgDir: "integration/sim", run: "^TestCredentials", args: "-seed=% -credential-steps=1000"}}},
 		{"keyed streams", []test{
 			{pkgDir: "integration/sim", run: "^TestKeyed", args: "-seed=% -job-steps=2000"},
 			{pkgDir: "internal/state/keyed", run: "^TestIndexAgreesWithModel$", args: "-seed=%"},
