@@ -102,7 +102,7 @@ func (u *Users) Login(name, password []byte) *User {
 	return user
 }
 
-// Put updates a user after its rules changed in the state. Empty rules mean that the user was deleted.
+// Put is like Follow for a single user and no state. Empty rules mean that the user was deleted.
 func (u *Users) Put(name, rules string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

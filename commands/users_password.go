@@ -12,7 +12,7 @@ import (
 )
 
 // ownPassword is the default user's password on this node only: the setting requirepass. It overrides
-// the passwords that the state had when the node first started with it, and no later ones.
+// the passwords that the state had when a node first started with it, and no later ones.
 type ownPassword struct {
 	hash      string     // empty if there is none
 	overrides Overridden // empty until the node has caught up with the log

@@ -13,19 +13,21 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 var credentialSteps = flag.Int("credential-steps", 120, "how many steps the operators of credentials take")
 
-// userNames are the users that the steps change. They run as ops, which every ACL file has.
+// userNames are the users that the steps change. Commands run as ops, which every ACL file has.
 var userNames = []string{"ann", "bob", defaultUser}
 
 // After each random edit, command, restart, join and restore, every node has the users of the model in
 // credentials_model_test.go: no revoked credential works, the current ones do, and default is open only
 // on request.
 func TestCredentials(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; the tests of users in server/assembly run the same goroutines")
 	for _, count := range []int{nodes, 1} {
 		t.Run(fmt.Sprint("nodes=", count), func(t *testing.T) {
 			eachSeed(t, 1, func(t *testing.T, seed uint64) {
@@ -402,7 +404,7 @@ func (o *operator) self(i int) (map[string]any, error) {
 	return nil, fmt.Errorf("node %d does not list itself: %v, %w", i, reply, err)
 }
 
-// found starts the nodes of a new cluster. The third node makes the second a voter.
+// found starts the nodes of a new cluster, and waits until the last one votes.
 func (o *operator) found() error {
 	last := o.nodes - 1
 	for i := range last {

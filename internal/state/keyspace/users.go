@@ -16,8 +16,8 @@ const (
 	MaxUserName  = 4 << 10
 )
 
-// userTree maps user names to their rules. The first partition holds the users of the whole node or cluster; the trees of all other
-// partitions are empty.
+// userTree maps user names to their rules, or the keys of the user history to their values. The first
+// partition holds those of the whole node or cluster; the trees of all other partitions are empty.
 type userTree = trees.Map[string]
 
 // User returns the rules of a user, or "" if the user does not exist.
