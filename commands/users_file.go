@@ -156,6 +156,7 @@ func (u *Users) editedLocked(l FileLoad, name, was string) (rules string, refuse
 		switch {
 		case slices.Contains(e.before.all(), grant):
 			e.lost = append(e.lost, grant)
+		case grant == e.line.permissions && u.onlyNarrows(e): // a removal, even if the user once had these permissions
 		case wasLost(grant):
 			e.lost = append(e.lost, grant)
 			refused = true
@@ -178,6 +179,13 @@ func (u *Users) editedLocked(l FileLoad, name, was string) (rules string, refuse
 		next.passwords = has.passwords // the change ends the substitution, and must not revive the replaced passwords
 	}
 	return u.rulesOf(next), refused
+}
+
+// onlyNarrows reports whether an edit's permissions are a part of both the earlier line's and the user's.
+func (u *Users) onlyNarrows(e lineEdit) bool {
+	line := u.stored(e.line.permissions)
+	isWithin := func(g grants) bool { return g.permissions != "" && line.Within(u.stored(g.permissions)) }
+	return isWithin(e.before) && isWithin(e.current)
 }
 
 // lineEdit is an added or changed line of an ACL file, at a start. It is merged into the user: what the

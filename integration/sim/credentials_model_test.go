@@ -271,7 +271,11 @@ func (m *credentialsModel) applyEdit(n *nodeModel, name string) bool {
 	if name == defaultUser {
 		working.password = cmp.Or(m.substitute, current.password)
 	}
+	narrows := before.keys == "*" && current.keys == "*"
 	isLost := func(what string) bool {
+		if what == line.keys && narrows {
+			return false
+		}
 		return line.has(what) && !working.has(what) && (before.has(what) || lostElsewhere(what))
 	}
 	refuses := func(what string) bool { return isLost(what) && !before.has(what) }

@@ -257,6 +257,21 @@ func TestStartRepeatsNothingThatTheClusterHasApplied(t *testing.T) {
 	}
 }
 
+func TestStartNarrowsAUserToPermissionsThatItOnceHad(t *testing.T) {
+	t.Parallel()
+	disk, path := newDisk(), filepath.Join(t.TempDir(), "users.acl")
+	startWith := func(line string) *process {
+		must.OK(t, os.WriteFile(path, []byte(line), 0o600))
+		return start(t, disk, func(c *config.Config) { c.ACLFile = path })
+	}
+
+	p := startWith("user ann on >a ~* +@all")
+	dial(t, p).Expect(t, "ACL SETUSER ann -@all +get\nACL SETUSER ann +@all")
+	must.OK(t, p.stop(t))
+
+	dial(t, startWith("user ann on >a ~* +get")).Expect(t, "AUTH ann a\nGET k\nSET k v => NOPERM")
+}
+
 // The report of requirepass needs a higher level. It must wait for that, and not end the rollback.
 func TestRequirepassIsReportedAfterAnUpgrade(t *testing.T) {
 	servertest.InVirtualTime(t, func(t *testing.T) {

@@ -54,6 +54,30 @@ func TestPasswords(t *testing.T) {
 	}
 }
 
+func TestWithin(t *testing.T) {
+	for _, row := range []struct{ narrow, wide string }{
+		{"+get ~*", "+@all ~*"},
+		{"+@all -set ~*", "+@all ~*"},
+		{"+get ~a:b*", "+get ~a:*"},
+		{"+get ~a", "+get ~a ~b"},
+		{"+get %R~a*", "+get ~a*"},
+		{"+get ~a?", "+get ~*"},
+		{"+get &a", "+get &*"},
+		{"+get &a", "+get &a &b"},
+		{"+get|a", "+get"},
+		{"+get|a", "+get|a +get|b"},
+		{"+get", "+get (+set)"},
+	} {
+		narrow, wide := userWith(t, strings.Fields(row.narrow)...), userWith(t, strings.Fields(row.wide)...)
+		if !narrow.Within(wide) {
+			t.Errorf("%q is not within %q", row.narrow, row.wide)
+		}
+		if wide.Within(narrow) {
+			t.Errorf("%q is within %q", row.wide, row.narrow)
+		}
+	}
+}
+
 func TestWithoutACommand(t *testing.T) {
 	u := userWith(t, "+@all", "~*", "&*", "(+@all ~*)").Without(catalog, []string{"config", "set", "nosuch"})
 	for name, want := range map[string]acl.Reason{"get": acl.Allowed, "set": acl.NoCommand, "config|get": acl.NoCommand} {
