@@ -53,6 +53,7 @@ var restore = Parsed(Command{
 		dumpForm("RESTORE of a stream of version 0.7.0", feature.KeyedStreams),
 		dumpForm("RESTORE of a stream of version 0.8.0", feature.BoundedSteps),
 		dumpForm("RESTORE of a stream of version 0.9.0", feature.ScheduleDedup),
+		dumpForm("RESTORE of a stream of version 0.10.0", feature.MissedEntries),
 	},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
 	k, _ := c.QuietKey(c.DB, c.Args[1])

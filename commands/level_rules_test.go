@@ -3,6 +3,8 @@ package commands_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
 // A log entry must always have the effect that it had when it was written, so a corrected rule applies only from the level that
@@ -50,6 +52,19 @@ func TestCorrectedRulesWaitForTheirLevel(t *testing.T) {
 			}
 			if got := strings.ReplaceAll(reply, "\r\n", " "); !strings.Contains(got, want) {
 				t.Errorf("%s, level %d: %q, want %q", row.name, level, got, want)
+			}
+		}
+	}
+}
+
+// Without its form, an import would learn only halfway that the node lacks the level.
+func TestEachVersionOfDumpNeedsItsLevel(t *testing.T) {
+	for version := byte(6); keyspace.DumpLevel([]byte{'M', 'R', version}) != 0; version++ {
+		dump := string([]byte{'M', 'R', version})
+		for _, args := range [][]string{{"RESTORE", "k", "0", dump}, {"XQ.RESTORE", "k", "source", dump}} {
+			r := newApplier().request(args...)
+			if got, _ := r.Command.Needs(r.Args); got != keyspace.DumpLevel([]byte(dump)) {
+				t.Errorf("%s of version %d needs level %d", args[0], version, got)
 			}
 		}
 	}

@@ -267,6 +267,16 @@ var _ acl.Catalog = catalog{}
 
 func (c catalog) Len() int { return c.table.numbers }
 
+func (c catalog) Names() (names []string) {
+	for _, cmd := range c.table.list {
+		names = append(names, cmd.FullName())
+		for _, sub := range cmd.Sub {
+			names = append(names, sub.FullName())
+		}
+	}
+	return names
+}
+
 func (c catalog) Command(name string) (acl.Command, bool) {
 	cmd := c.table.LookupFull([]byte(name))
 	if cmd == nil {

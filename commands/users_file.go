@@ -47,6 +47,10 @@ type Loaded struct {
 
 // Load changes the users atomically.
 func (u *Users) Load(l FileLoad, log LogUsers) (loaded Loaded, err error) {
+	u.mu.RLock()
+	began := u.history.stamp(keyLatest)
+	u.mu.RUnlock()
+
 	err = retryOnConflict(func() error {
 		var changes []UserChange
 		changes, loaded.Outdated = u.changesFor(l)
@@ -59,23 +63,24 @@ func (u *Users) Load(l FileLoad, log LogUsers) (loaded Loaded, err error) {
 		return Loaded{}, err
 	}
 
-	loaded.Removals = u.removalsAfter(l, loaded.Outdated)
+	loaded.Removals = u.removalsAfter(l, loaded.Outdated, began)
 	return loaded, nil
 }
 
-// removalsAfter returns the removals after a load.
-func (u *Users) removalsAfter(l FileLoad, outdated []string) Removals {
+// removalsAfter returns the removals after a load. began is the newest stamp before it.
+func (u *Users) removalsAfter(l FileLoad, outdated []string, began int64) Removals {
 	u.mu.RLock()
 	defer u.mu.RUnlock()
 	removals := Removals{}
 	maps.Copy(removals, l.Removals)
 	for _, name := range append(slices.Collect(maps.Keys(l.Before)), DefaultUser) {
-		if slices.Contains(outdated, name) { // the edit was not applied, so there is nothing to reverse
-			continue
+		since := int64(0)
+		if slices.Contains(outdated, name) { // only the part of the edit that was applied can be reversed
+			since = began
 		}
 		for _, grant := range without(grantsOf(name, l.Before[name]).all(), grantsOf(name, l.Users[name]).all()) {
 			id := grantID(name, grant)
-			if stamp := u.history.stamp(keyLost + id); stamp != 0 {
+			if stamp := u.history.stamp(keyLost + id); stamp > since {
 				removals[id] = stamp
 			}
 		}
@@ -156,12 +161,14 @@ func (u *Users) editedLocked(l FileLoad, name, was string) (rules string, refuse
 		switch {
 		case slices.Contains(e.before.all(), grant):
 			e.lost = append(e.lost, grant)
-		case grant == e.line.permissions && u.onlyNarrows(e): // a removal, even if the user once had these permissions
 		case wasLost(grant):
 			e.lost = append(e.lost, grant)
-			refused = true
+			refused = refused || grant != e.line.permissions
 		}
 	}
+
+	permissions, isComplete := u.editedPermissions(e)
+	e.permissions, refused = permissions, refused || !isComplete
 	e.removed = without(e.before.passwords, e.line.passwords)
 	if e.addsLostPassword() { // the cluster has had this edit, so a password that has returned since stays
 		e.removed = slices.DeleteFunc(e.removed, wasLost)
@@ -181,11 +188,30 @@ func (u *Users) editedLocked(l FileLoad, name, was string) (rules string, refuse
 	return u.rulesOf(next), refused
 }
 
-// onlyNarrows reports whether an edit's permissions are a part of both the earlier line's and the user's.
-func (u *Users) onlyNarrows(e lineEdit) bool {
-	line := u.stored(e.line.permissions)
-	isWithin := func(g grants) bool { return g.permissions != "" && line.Within(u.stored(g.permissions)) }
-	return isWithin(e.before) && isWithin(e.current)
+// editedPermissions returns a user's permissions after an edit, and whether they have all that the edit
+// adds. The line replaces them, unless that could restore what the user has lost. Then the edit only removes.
+func (u *Users) editedPermissions(e lineEdit) (permissions string, isComplete bool) {
+	isLost := slices.Contains(e.lost, e.line.permissions)
+	isNew := e.isAdded() || e.current.permissions == ""
+	switch {
+	case e.line.permissions == e.before.permissions:
+		return e.current.permissions, true
+	case isNew && isLost:
+		return e.current.permissions, false
+	case isNew:
+		return e.line.permissions, true
+	}
+
+	before, line, current := u.stored(e.before.permissions), u.stored(e.line.permissions), u.stored(e.current.permissions)
+	if !isLost && before.Within(current) {
+		return e.line.permissions, true
+	}
+
+	left := current.Minus(u.catalog, before, line)
+	if left.Within(line) && line.Within(left) {
+		return e.line.permissions, true
+	}
+	return grantsOf("", left.String()).permissions, line.Within(left)
 }
 
 // lineEdit is an added or changed line of an ACL file, at a start. It is merged into the user: what the
@@ -199,6 +225,8 @@ type lineEdit struct {
 	lost []string
 	// removed has the passwords that the edit takes from the user.
 	removed []string
+	// permissions are those of an existing user after the edit.
+	permissions string
 }
 
 // apply returns the user after the edit. It is zero if the user stays deleted.
@@ -210,15 +238,12 @@ func (e lineEdit) apply() grants {
 		return grants{e.line.on, without(e.line.passwords, e.lost), e.line.permissions}
 	}
 
-	next := grants{e.current.on, e.passwords(), e.current.permissions}
+	next := grants{e.current.on, e.passwords(), e.permissions}
 	if e.isAdded() || e.line.on != e.before.on {
 		next.on = e.line.on && !slices.Contains(e.lost, "on")
 	}
 	if next.on && !e.current.on && !slices.Contains(e.line.passwords, "nopass") { // enabling a user must not open it
 		next.passwords = without(next.passwords, []string{"nopass"})
-	}
-	if e.line.permissions != e.before.permissions && !slices.Contains(e.lost, e.line.permissions) {
-		next.permissions = e.line.permissions
 	}
 	return next
 }

@@ -24,6 +24,7 @@ var xqRestore = Parsed(Command{
 		dumpForm("XQ.RESTORE of a stream of version 0.7.0", feature.KeyedStreams),
 		dumpForm("XQ.RESTORE of a stream of version 0.8.0", feature.BoundedSteps),
 		dumpForm("XQ.RESTORE of a stream of version 0.9.0", feature.ScheduleDedup),
+		dumpForm("XQ.RESTORE of a stream of version 0.10.0", feature.MissedEntries),
 	},
 	Arguments: []Argument{
 		KeyArgument, {Name: "source", Type: "key", KeySpec: 2}, {Name: "serialized-value", Type: "string"},

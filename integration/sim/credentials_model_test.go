@@ -14,13 +14,14 @@ import (
 const (
 	defaultUser = "default"
 	anyPassword = "nopass"
+	noKeys      = "none"
 )
 
 // account is a user, or its line in an ACL file. The zero value is a missing one.
 type account struct {
 	on       bool
 	password string // in plain text, or anyPassword, or empty
-	keys     string // a key pattern, which stands for the permissions
+	keys     string // a key pattern or noKeys, which stands for the permissions
 }
 
 var initialDefault = account{on: true, password: anyPassword, keys: "*"}
@@ -41,7 +42,28 @@ func (a account) rules() string {
 	default:
 		flags += " sanitize-payload #" + hashOf(a.password)
 	}
-	return flags + " ~" + a.keys + " &* +@all"
+	return flags + a.keyRule() + " &* +@all"
+}
+
+func (a account) keyRule() string {
+	if a.keys == noKeys {
+		return ""
+	}
+	return " ~" + a.keys
+}
+
+func isWithin(keys, other string) bool { return keys == noKeys || other == "*" || keys == other }
+
+// keysLeft returns what remains of the current keys if an edit from before to line only removes.
+func keysLeft(current, before, line string) string {
+	overlaps := isWithin(current, before) || isWithin(before, current)
+	switch {
+	case isWithin(before, line) || !overlaps || isWithin(current, line):
+		return current
+	case isWithin(line, current):
+		return line
+	}
+	return noKeys
 }
 
 // grant is something that a user can lose: "on", a password or a key pattern.
@@ -228,7 +250,7 @@ func (m *credentialsModel) load(n *nodeModel, atStart bool) {
 		} else {
 			m.set(name, line)
 		}
-		m.noteRemovals(n, name)
+		m.noteRemovals(n, name, nil)
 	}
 	n.read = maps.Clone(n.file)
 }
@@ -236,15 +258,17 @@ func (m *credentialsModel) load(n *nodeModel, atStart bool) {
 // applyEdits applies the lines that have changed since the node last read its file.
 func (m *credentialsModel) applyEdits(n *nodeModel) {
 	for _, name := range append([]string{"ops"}, userNames...) {
+		earlier := maps.Clone(m.losses)
 		switch line := n.file[name]; {
 		case line == n.read[name]:
-			continue
 		case line == account{}:
 			m.removeLine(n, name)
-		case !m.applyEdit(n, name):
-			continue
+			m.noteRemovals(n, name, nil)
+		case m.applyEdit(n, name):
+			m.noteRemovals(n, name, nil)
+		default:
+			m.noteRemovals(n, name, earlier)
 		}
-		m.noteRemovals(n, name)
 	}
 	n.read = maps.Clone(n.file)
 }
@@ -271,15 +295,11 @@ func (m *credentialsModel) applyEdit(n *nodeModel, name string) bool {
 	if name == defaultUser {
 		working.password = cmp.Or(m.substitute, current.password)
 	}
-	narrows := before.keys == "*" && current.keys == "*"
 	isLost := func(what string) bool {
-		if what == line.keys && narrows {
-			return false
-		}
 		return line.has(what) && !working.has(what) && (before.has(what) || lostElsewhere(what))
 	}
 	refuses := func(what string) bool { return isLost(what) && !before.has(what) }
-	allowed := !refuses("on") && !refuses(line.password) && !refuses(line.keys)
+	allowed := !refuses("on") && !refuses(line.password)
 	newPassword := line.password != "" && line.password != current.password && !isLost(line.password)
 
 	if current == (account{}) {
@@ -287,15 +307,22 @@ func (m *credentialsModel) applyEdit(n *nodeModel, name string) bool {
 			return false
 		}
 		m.set(name, line)
-		return allowed
+		return allowed && !refuses(line.keys)
 	}
 
 	next, isAdded := current, before == account{}
 	if isAdded || line.on != before.on {
 		next.on = line.on && !isLost("on")
 	}
-	if line.keys != before.keys && !isLost(line.keys) {
+	switch {
+	case line.keys == before.keys:
+	case !isLost(line.keys) && (isAdded || isWithin(before.keys, current.keys)):
 		next.keys = line.keys
+	case isAdded:
+		allowed = false
+	default:
+		next.keys = keysLeft(current.keys, before.keys, line.keys)
+		allowed = allowed && isWithin(line.keys, next.keys)
 	}
 
 	repeated := refuses(line.password)
@@ -314,13 +341,15 @@ func (m *credentialsModel) applyEdit(n *nodeModel, name string) bool {
 	return allowed
 }
 
-// noteRemovals allows a later edit of the node's file to reverse this one.
-func (m *credentialsModel) noteRemovals(n *nodeModel, name string) {
+// noteRemovals allows a later edit of the node's file to reverse this one, except for earlier losses.
+func (m *credentialsModel) noteRemovals(n *nodeModel, name string, earlier map[grant]int) {
 	before, line := n.read[name], n.file[name]
 	if name == defaultUser {
 		before, line = cmp.Or(before, initialDefault), cmp.Or(line, initialDefault)
 	}
 	for _, g := range before.lacking(name, line) {
-		n.removed[g] = m.losses[g]
+		if m.losses[g] > earlier[g] {
+			n.removed[g] = m.losses[g]
+		}
 	}
 }

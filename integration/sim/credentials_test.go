@@ -240,7 +240,7 @@ func (o *operator) setUser(i int) error {
 	if next.on {
 		rules = "on"
 	}
-	rules += " resetkeys ~" + next.keys + " allchannels +@all"
+	rules += " resetkeys" + next.keyRule() + " allchannels +@all"
 	o.model.set(name, next)
 	if next.password != was.password {
 		rules += " resetpass " + strings.Replace(">"+next.password, ">"+anyPassword, anyPassword, 1)

@@ -64,7 +64,8 @@ func (n *Node) loadUsers() error {
 
 		file.Removals = loaded.Removals
 		if len(loaded.Outdated) > 0 {
-			n.logger.Warn("ignoring passwords or permissions in the file that these users have lost: run ACL LOAD if the file is current",
+			n.logger.Warn("applied only a part of the file's edits, because the rest could restore what these users have lost: "+
+				"if the file is current, run ACL LOAD, or restart with --aclfile-load always if no password works",
 				"code", "config-users-not-loaded", "path", path, "users", loaded.Outdated)
 		}
 	}
@@ -109,10 +110,12 @@ func (n *Node) reportPassword(ctx context.Context, loaded bool) error {
 }
 
 // tryReportPassword only logs a failure of reportPassword, so that a node with a full disk starts.
-func (n *Node) tryReportPassword(ctx context.Context, loaded bool) {
-	if err := n.reportPassword(ctx, loaded); err != nil && ctx.Err() == nil {
-		n.logger.Warn("cannot record requirepass in the log; retrying in a minute", "code", "config-users-not-recorded", "err", err)
+func (n *Node) tryReportPassword(ctx context.Context, loaded bool) (ok bool) {
+	err := n.reportPassword(ctx, loaded)
+	if err != nil && ctx.Err() == nil {
+		n.logger.Warn("cannot record requirepass in the log; retrying within a minute", "code", "config-users-not-recorded", "err", err)
 	}
+	return err == nil
 }
 
 // warnUnloaded warns if the users differ from those of a file that the node has only recorded.

@@ -99,20 +99,26 @@ func (n *Node) knowsUsers() bool {
 	return n.usersRecord.content.Digest == n.users.Digest()
 }
 
+// checkReportEvery is short, because a backup lacks a requirepass that is not reported yet.
+const checkReportEvery = time.Second
+
 // recordChanges records the changes that other nodes make to the users, until ctx ends. It also repeats
 // the report of requirepass, which a higher feature level, a promotion or a removed member can make due.
 func (n *Node) recordChanges(ctx context.Context) {
-	report := time.Tick(time.Minute)
+	report := time.NewTimer(checkReportEvery)
+	defer report.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-n.users.Changed():
 			n.recordUsers(nil)
-		case <-report:
-			if n.readOnly() == nil {
-				n.tryReportPassword(ctx, false)
+		case <-report.C:
+			pause := checkReportEvery
+			if n.readOnly() == nil && !n.tryReportPassword(ctx, false) {
+				pause = time.Minute
 			}
+			report.Reset(pause)
 		}
 	}
 }

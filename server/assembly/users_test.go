@@ -167,6 +167,11 @@ func TestCredentialsAcrossRestarts(t *testing.T) {
 			{want: "open", then: "CONFIG SET requirepass x"}, {password: "y", want: "y"}, {want: "y"},
 			{password: "z", want: "z"}, {password: "y", want: "y"}, {want: "y", then: "AUTH y; CONFIG SET requirepass x"}, {want: "x"},
 		},
+		"a partly refused edit is reversed": {
+			{file: "ann on >a", want: "open ann:a", then: "ACL SETUSER ann resetpass >b; ACL SAVE"},
+			{file: "ann on >a", want: "open"},
+			{file: "ann on >b", want: "open ann:b"},
+		},
 		"requirepass is removed in favor of the file": {{file: "default on >x", password: "y", want: "y"}, {file: "default on >x", want: "x"}},
 		"requirepass is removed":                      {{password: "x", want: "x"}, {want: "open"}},
 		"a disabled default is recovered": {
@@ -257,19 +262,32 @@ func TestStartRepeatsNothingThatTheClusterHasApplied(t *testing.T) {
 	}
 }
 
-func TestStartNarrowsAUserToPermissionsThatItOnceHad(t *testing.T) {
+func TestEditOfPermissionsAlwaysRemovesAndRestoresNothing(t *testing.T) {
 	t.Parallel()
-	disk, path := newDisk(), filepath.Join(t.TempDir(), "users.acl")
-	startWith := func(line string) *process {
-		must.OK(t, os.WriteFile(path, []byte(line), 0o600))
-		return start(t, disk, func(c *config.Config) { c.ACLFile = path })
+	for name, row := range map[string]struct{ commands, edited, then string }{
+		"narrowed to earlier ones": {"-@all +get; +@all", "~* +get", "GET k; SET k v => NOPERM"},
+		"narrowed beside a command": {
+			"-set resetkeys ~a*", "~* +@all -del", "GET a; GET b => NOPERM; SET a v => NOPERM; DEL a => NOPERM",
+		},
+		"widened beside a command": {"-set", "~* &news +@all", "GET k; SET k v => NOPERM"},
+		"widened without a loss":   {"&other", "~* &news +@all", "PUBLISH news v"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			disk, path := newDisk(), filepath.Join(t.TempDir(), "users.acl")
+			startWith := func(permissions string) *process {
+				must.OK(t, os.WriteFile(path, []byte("user ann on >a "+permissions), 0o600))
+				return start(t, disk, func(c *config.Config) { c.ACLFile = path })
+			}
+
+			p := startWith("~* +@all")
+			for rules := range strings.SplitSeq(row.commands, "; ") {
+				dial(t, p).Expect(t, "ACL SETUSER ann "+rules)
+			}
+			must.OK(t, p.stop(t))
+
+			dial(t, startWith(row.edited)).Expect(t, "AUTH ann a\n"+strings.ReplaceAll(row.then, "; ", "\n"))
+		})
 	}
-
-	p := startWith("user ann on >a ~* +@all")
-	dial(t, p).Expect(t, "ACL SETUSER ann -@all +get\nACL SETUSER ann +@all")
-	must.OK(t, p.stop(t))
-
-	dial(t, startWith("user ann on >a ~* +get")).Expect(t, "AUTH ann a\nGET k\nSET k v => NOPERM")
 }
 
 // The report of requirepass needs a higher level. It must wait for that, and not end the rollback.
@@ -290,7 +308,7 @@ func TestRequirepassIsReportedAfterAnUpgrade(t *testing.T) {
 			t.Errorf("the level has risen to %d", level)
 		}
 		must.OK(t, p.partitions.Upgrade(nil, "test"))
-		time.Sleep(2 * time.Minute)
+		time.Sleep(2 * time.Second)
 		must.OK(t, p.stop(t))
 
 		p = launchAt(feature.Newest, "")

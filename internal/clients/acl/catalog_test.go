@@ -20,6 +20,13 @@ var catalog = smallCatalog{
 
 func (c smallCatalog) Len() int { return len(c) }
 
+func (c smallCatalog) Names() (names []string) {
+	for _, command := range c {
+		names = append(names, command.name)
+	}
+	return names
+}
+
 func (c smallCatalog) Command(name string) (acl.Command, bool) {
 	name = strings.ToLower(name)
 	found := acl.Command{Name: name, Sub: strings.Contains(name, "|")}

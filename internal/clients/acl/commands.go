@@ -14,6 +14,8 @@ type Catalog interface {
 	Category(name string) (numbers []int, ok bool)
 	// Len returns the number of commands.
 	Len() int
+	// Names returns the full names of all commands, with each container before its subcommands.
+	Names() []string
 }
 
 // Command is a command that a rule can name.

@@ -78,6 +78,27 @@ func TestWithin(t *testing.T) {
 	}
 }
 
+func TestMinus(t *testing.T) {
+	for _, row := range []struct{ user, before, after, want string }{
+		{"+@all -set ~a*", "+@all ~*", "+@all -xadd ~*", "~a* resetchannels +@all -set -xadd"},
+		{"+@read ~a* ~b*", "+@all ~a* ~b*", "+@all ~a*", "~a* resetchannels -@all +@read"},
+		{"+@all -set", "+@all", "+@all &news", "resetchannels +@all -set"},
+		{"+@all", "+@all", "+@all -config", "resetchannels +@all -config"},
+		{"+@all", "+@all", "+@all -config|set", "resetchannels +@all -config|set"},
+		{"+get +select|0", "+select|0", "+set", "resetchannels -@all +get -select"},
+		{"~* &*", "~* &*", "~b* &news", "~b* resetchannels &news -@all"},
+		{"~a:b* ~c", "~a:*", "%R~a:*", "%R~a:b* ~c resetchannels -@all"},
+		{"~a*", "~a*", "~b*", "resetchannels -@all"},
+		{"(+get) (+set)", "(+get)", "+ping", "resetchannels -@all (resetchannels -@all +set)"},
+	} {
+		user := func(rules string) *acl.User { return userWith(t, strings.Fields(rules)...) }
+		got := user(row.user).Minus(catalog, user(row.before), user(row.after)).String()
+		if want := "off sanitize-payload " + row.want; got != want {
+			t.Errorf("%+v: got %q", row, got)
+		}
+	}
+}
+
 func TestWithoutACommand(t *testing.T) {
 	u := userWith(t, "+@all", "~*", "&*", "(+@all ~*)").Without(catalog, []string{"config", "set", "nosuch"})
 	for name, want := range map[string]acl.Reason{"get": acl.Allowed, "set": acl.NoCommand, "config|get": acl.NoCommand} {
