@@ -174,11 +174,16 @@ func (m *retentionModel) read(t *rapid.T, group string) {
 }
 
 func (m *retentionModel) acknowledge(group string, id int) {
-	if reply := m.run("XACK jobs %s %d", group, id); reply != "1" && group == "g" {
-		m.t.Fatalf("XACK of job %d: got %s", id, reply)
+	wasPending := m.run("XACK jobs %s %d", group, id) == "1"
+	if !wasPending && group == "g" {
+		m.t.Fatalf("XACK has not found job %d", id)
 	}
+
 	m.finished[group][id] = true
 	m.checkDeleted()
+	if wasPending && !m.manyGroups && !m.deletes {
+		m.checkRoom()
+	}
 }
 
 // work finishes most of a group's entries. Some jobs of g are parked, or run for long.

@@ -74,9 +74,10 @@ type retentionPass struct {
 type reach uint8
 
 const (
-	everywhere  reach = iota
-	withoutDisk       // it reads no pack
-	headOnly          // without ACKED, it stops at the held entry
+	everywhere     reach = iota // it reads only as many packs as the leader can load for a step
+	waitingForDisk              // it reads many more
+	withoutDisk                 // it reads no pack
+	headOnly                    // without ACKED, it stops at the held entry
 )
 
 // trimsAsFull reports whether a stream rejects entries, and may have finished ones beyond its limits.

@@ -21,6 +21,7 @@ const (
 	maxRetainChecked = 8192   // entries checked, roughly; from feature.BoundedSteps on
 	maxRetainWhole   = 1024   // packs checked as a whole
 	maxRetainLoaded  = 24     // packs read, in a step of any length: the leader loads only so many
+	maxRetainAwaited = 1024   // packs read by a command, while the stream is full
 )
 
 // growingFor is how long after its last entry a stream counts as growing, in ms.
@@ -114,6 +115,10 @@ func (p *retentionPass) sweepPacks(sw sweep, part streams.TrimRange) ([]streams.
 	}
 
 	part.MaxPacks = maxRetainLoaded
+	if p.reach == waitingForDisk {
+		part.MaxPacks = maxRetainAwaited
+	}
+
 	beforeEnd, hasEnd := whole.End.Prev()
 	switch {
 	case p.reach == withoutDisk && s.HasPacks():

@@ -47,7 +47,6 @@ func TestRetentionKeepsUnfinishedJobs(t *testing.T) {
 			ALL c
 			XADD jobs 7 k g => -FULL
 			XACK jobs g 1
-			PASS 0
 			XADD jobs 7 k g => 7-0`,
 		"a parked job holds only its own entry, and displaces no other": `
 			ALL c
@@ -266,6 +265,37 @@ func TestProducerIsNotRefusedForFinishedJobs(t *testing.T) {
 			}
 			m.do("XACK", "jobs", "g", runLine(t, m, "R c"))
 		}
+	}
+}
+
+func TestManyColdParkedJobsDoNotKeepAStreamFull(t *testing.T) {
+	m := coldJobs(t, 15)
+	m.expect(t, "XQ.SET jobs MAXLEN 2900 REFUSE 3001")
+	m.packer = nil // it would unpack at random
+	for range 50 {
+		m.expect(t, "XADD jobs * k v")
+	}
+
+	// Now each block before the limit has only its parked job.
+	m.expect(t, "XQ.SET jobs MAXLEN 1000")
+	m.pass(1100)
+	m.expect(t, fmt.Sprint("XQ.SET jobs MAXLEN 1000 REFUSE ", m.jobs().Len()+1, "\nXADD jobs * k v\nXADD jobs * k v"))
+}
+
+func TestRejectedEntriesNeitherFillAStreamNorCountAsMissed(t *testing.T) {
+	for _, row := range []struct{ group, retention string }{
+		{"ACKWAIT 1000", "MAXLEN 0 ACKED REFUSE 10"},
+		{"ACKWAIT 1000", "MAXLEN 10 REFUSE 12"},
+		{"", "MAXLEN 10"},
+	} {
+		m := queueWith(t, feature.Newest, "", "")
+		m.expect(t, "XQ.SET jobs GROUP g FILTER k wanted "+row.group+"\nXQ.SET jobs "+row.retention)
+		for range 100 {
+			m.expect(t, "XADD jobs * k other")
+		}
+		m.expect(t, `XQ.INFO jobs g => "missed", 0]`)
+
+		m.expect(t, "PASS 1000\nXADD jobs * k wanted\nXADD jobs * k other\nXREADGROUP GROUP g c STREAMS jobs > => wanted")
 	}
 }
 

@@ -3,6 +3,7 @@ package commands
 import (
 	"slices"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
@@ -30,13 +31,9 @@ func retainAdded(c *Call, name []byte, s *keyspace.StreamValue) {
 		return
 	}
 
-	if trimsAsFull(s, c.Level) { // the next XADD would fail before maintenance could run
-		if s.HasPacks() && !r.Acked {
-			retainNow(c, name, s, withoutDisk)
-		}
-		if trimsAsFull(s, c.Level) {
-			retainNow(c, name, s, everywhere)
-		}
+	skipBeforeTrim(c, s)
+	if trimsAsFull(s, c.Level) {
+		makeRoom(c, name, s)
 		return
 	}
 
@@ -54,6 +51,39 @@ func retainAdded(c *Call, name []byte, s *keyspace.StreamValue) {
 		retainNow(c, name, s, far)
 	case trimsNow(s, &trimOptions{Trim: streams.Trim{Kind: streams.TrimMaxLen, Approx: true}, refs: onlyAcked}):
 		retainNow(c, name, s, everywhere)
+	}
+}
+
+// makeRoom trims a full stream at once, because the next XADD would fail before maintenance could run.
+func makeRoom(c *Call, name []byte, s *keyspace.StreamValue) {
+	if s.HasPacks() && !s.Retention().Acked {
+		retainNow(c, name, s, withoutDisk)
+	}
+	if trimsAsFull(s, c.Level) {
+		retainNow(c, name, s, waitingForDisk)
+	}
+}
+
+// skipBeforeTrim moves groups past the entries that their filters reject. Maintenance does that too late
+// for a group that keeps the stream full, or that the next trim would overtake.
+func skipBeforeTrim(c *Call, s *keyspace.StreamValue) {
+	if c.Level < feature.TrimAtRefuse || !s.HasRules() || hasManyGroups(s, c.Level) {
+		return
+	}
+	isFull := checkCapacity(s) != nil
+	if !isFull && !exceedsLimits(s, s.FirstID(), c.Now) {
+		return
+	}
+
+	holders := HoldersOf(s, c.Level)
+	for _, name := range s.RuleIndex().All {
+		g := s.Group([]byte(name))
+		from, more := g.LastID().Next()
+		isOvertaken := !holders.Include(g) && g.LastID().Less(s.FirstID())
+		isInMemory := !g.LastID().Less(s.LastPacked())
+		if (isFull || isOvertaken) && more && isInMemory && g.Rules().MaySkip(c.Now) {
+			skipSet(s, from, map[string]*groups.Rules{name: s.GroupForWrite([]byte(name)).Rules()}, groups.StepBudget/8)
+		}
 	}
 }
 
@@ -84,6 +114,17 @@ func retainSoon(c *Call, s *keyspace.StreamValue) {
 		s.RequestRetention(c.Now)
 	} else {
 		s.RequestRetention(nextRulesTick(c.Now))
+	}
+}
+
+// retainAcked enforces a stream's retention policy after a command has acknowledged entries.
+func retainAcked(c *Call, name []byte, s *keyspace.StreamValue, ids []streams.ID) {
+	dropAcked(c, name, s, ids)
+	if len(ids) == 0 || !trimsAsFull(s, c.Level) || s.Retention().Acked || hasManyGroups(s, c.Level) {
+		return
+	}
+	if exceedsLimits(s, s.FirstID(), c.Now) {
+		makeRoom(c, name, s)
 	}
 }
 

@@ -91,7 +91,7 @@ func noteAcked(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Grou
 	if c.Level >= feature.GroupCounters {
 		g.Tally().Acked += uint64(len(ids))
 	}
-	dropAcked(c, c.Args[1], s, ids)
+	retainAcked(c, c.Args[1], s, ids)
 	if len(ids) > 0 {
 		pruneNamesLater(c, s)
 	}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/charmbracelet/x/ansi"
@@ -18,6 +19,7 @@ type Group struct {
 	Name      display.Text   `json:"name"`
 	Lag       int            `json:"lag"`
 	Pending   int            `json:"pending"`
+	Missed    uint64         `json:"missed,omitempty"` // entries that retention has deleted too early, at most
 	Consumers int            `json:"consumers"`
 	Paused    bool           `json:"paused"`
 	Settings  []display.Text `json:"settings"`
@@ -26,6 +28,7 @@ type Group struct {
 
 func groupOf(g *overview.Group) Group {
 	info := Group{Name: g.Name, Lag: int(g.Lag), Pending: g.Pending, Consumers: g.InAll, Paused: g.Rules.Paused, Settings: display.Texts(g.Settings)}
+	info.Missed = g.Missed
 	if g.Late {
 		info.Warning = display.Text("This group " + g.Why() + ". " + g.Cause(time.Now()))
 	}
@@ -82,6 +85,9 @@ func (i GroupInfo) String() string {
 	t.add("state", i.Group.state())
 	t.add("lag", i.Group.Lag)
 	t.add("pending", i.Group.Pending)
+	if i.Group.Missed > 0 {
+		t.add("missed", fmt.Sprintf("up to %d, deleted by retention", i.Group.Missed))
+	}
 	t.add("last delivered", i.LastDelivered)
 	t.addSettings(i.Group.Settings)
 	text := t.String()

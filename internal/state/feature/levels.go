@@ -142,7 +142,7 @@ const (
 	Workflows         = 9 // A job can wait for other jobs, and XQ.JOB can block with NAME.
 	SizedSteps        = 9 // A step of maintenance has any length, each of its streams gets a part, and compaction keeps up with XADD.
 
-	TrimAtRefuse    = 10 // A stream that reaches REFUSE is trimmed at once, and its held jobs count toward the limits.
+	TrimAtRefuse    = 10 // A stream at REFUSE is trimmed at once, and its held jobs count toward the limits. Filters skip before a trim.
 	WholePackSweeps = 10 // After a held job, retention removes packs without reading them, and loads only a few in a step.
 	TrimSparesJobs  = 10 // Retention leaves the pending entries of work queues alone, even if a command has deleted their entries.
 	MissedEntries   = 10 // A group counts the entries that retention deletes too early. With many groups, maintenance does that trim.

@@ -131,7 +131,7 @@ var checks = []check{
 			"Start its workers. If the name is wrong, cancel these jobs, and add them again under new names.")
 	})},
 	{"retention-held", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
-		return when(w.HeldLimit != "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs", HeldAdvice)
+		return when(w.HeldLimit != "" && w.FullBy == "", "holds its stream beyond "+w.HeldLimit+", because retention keeps unfinished jobs", HeldAdvice)
 	})},
 	{"retention-blocked", warning, (*Report).checkBlockedRetention},
 	{"age-limits-stalled", warning, (*Report).checkStalledAgeLimits},

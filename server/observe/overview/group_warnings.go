@@ -42,19 +42,24 @@ func (r *Report) checkFullStreams() {
 	for _, w := range r.GroupWarnings {
 		f := Finding{About: w.Stream.Short(), Database: w.Database, Stream: w.Stream, Group: w.Group}
 		f.Says = "is full and rejects new entries: it has reached " + w.FullBy
+		raise := "raise " + w.FullBy + " with XQ.ALTER (on a topic, with PERSHARD)"
 		switch {
 		case w.FullBy == "":
 			continue
+		case w.RetentionBlockedBy == "ACKED":
+			f.Says += ", and its retention has ACKED but it has no consumer group"
+			f.More = "Start a consumer, or " + raise + "."
 		case w.Group == "":
 			f.Says += ", and retention deletes none of its entries"
-			f.More = "Use XQ.ALTER to raise " + w.FullBy + ". For a queue, set MAXLEN 0 ACKED instead, which deletes the entries that all groups have acknowledged. " +
+			f.More = "You can " + raise + ". For a queue, set MAXLEN 0 ACKED instead, which deletes the entries that all groups have acknowledged. " +
 				"On a compacted stream, that would delete every key."
 		case w.Parked > 0:
 			f.Says += ", and group " + w.Group.Short() + " has unfinished jobs, " + display.Count(w.Parked, "of which is", "of which are") + " parked"
-			f.More = "Retry or cancel the parked jobs, start workers for the others, or use XQ.ALTER to raise " + w.FullBy + "."
+			f.More = "Retry or cancel the parked jobs, start workers for the others, or " + raise + "."
 		default:
 			f.Says += ", and group " + w.Group.Short() + " has not finished its entries"
-			f.More = "Start or add consumers, or use XQ.ALTER to raise " + w.FullBy + ". If the group is abandoned, delete it."
+			f.More = "Check that the group has consumers, and is neither paused nor waiting for retries, or " + raise + ". " +
+				"Finished entries make room only if retention or the workers delete them. If the group is abandoned, delete it."
 		}
 		r.add(f)
 	}

@@ -23,7 +23,7 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 		s.Groups[i] = Group{
 			Name: display.Text(g.Name), Lag: g.Lag, Pending: g.Pending, Behind: g.Behind.Seconds(), Stuck: g.Stuck.Seconds(), Late: g.Late,
 			Repeated: g.Repeated.ID, Times: g.Repeated.Times, Backlog: g.Backlog(),
-			Queue: g.Queue, Settings: display.Texts(g.Queue.Settings), AckWait: g.Queue.AckWait().Seconds(), Dead: g.Done.Dead,
+			Queue: g.Queue, Settings: display.Texts(g.Queue.Settings), AckWait: g.Queue.AckWait().Seconds(), Dead: g.Done.Dead, Missed: g.Done.Missed,
 			Rules: g.Rules, InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)), Shards: g.Shards,
 		}
 		for j, c := range g.Shown {

@@ -196,7 +196,8 @@ type Group struct {
 	// Settings and AckWait replace those of Queue, which JSON omits.
 	Settings []display.Text `json:"settings"` // the group's XQ.SET options; empty for a plain group
 	AckWait  float64        `json:"ack_wait_seconds,omitempty"`
-	Dead     uint64         `json:"dead_letters"` // entries dead-lettered since the group was created
+	Dead     uint64         `json:"dead_letters"`     // entries dead-lettered since the group was created
+	Missed   uint64         `json:"missed,omitempty"` // entries that retention has deleted too early, at most
 	Rules    stats.Rules    `json:"rules,omitzero"`
 	Backlog  int64          `json:"backlog"` // entries that need a consumer now, or have one
 

@@ -15,6 +15,10 @@ import (
 // maxGroupWarnings limits the groups that GroupWarnings returns.
 const maxGroupWarnings = 100
 
+// maxMissingGroups limits the groups of one stream whose missed entries are reported. All of them often
+// miss the same entries, and would displace the warnings of other streams.
+const maxMissingGroups = 5
+
 // GroupWarnings returns the first groups that have parked, blocked or missed jobs, need a higher feature level, or hinder
 // retention, UNIQUEBY or COMPACTBY, and the streams whose retention deletes everything or nothing.
 func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) {
@@ -63,13 +67,17 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 	if option, group := fullBy(s); option != "" {
 		report(group, stats.GroupWarning{FullBy: option})
 	}
+	missing := 0
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		w := stats.GroupWarning{
 			Parked:       g.Parked(),
-			Missed:       g.Tally().Missed.Recent,
 			HeldLimit:    heldLimit(z.view, s, g),
 			ReordersKey:  reorderedKey(s, g.Policy()),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
+		}
+		if recent := g.Tally().Missed.Recent; recent > 0 && missing < maxMissingGroups {
+			w.Missed = recent
+			missing++
 		}
 		if id, err, ok := groups.Circling(g); ok {
 			w.Circling, w.CirclingError = id.String(), display.Text(clip.Text(err, maxShownValue))
