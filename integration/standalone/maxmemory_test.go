@@ -183,11 +183,12 @@ func TestMaxMemoryAfterDel(t *testing.T) {
 func TestMaxMemoryAndALargeArgument(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
-	size := 60 * node.MiB
+	size := 90 * node.MiB
 	if *node.Heavy {
 		size = 512 * node.MiB
 	}
-	node.OnEachListener(t, []string{"--maxmemory", "50mb", "--fsync", "no"}, func(t *testing.T, p *node.Server) {
+	// An empty node uses about 46 MB, mostly for its binary, and a sample during the argument 4 MB more.
+	node.OnEachListener(t, []string{"--maxmemory", "80mb", "--fsync", "no"}, func(t *testing.T, p *node.Server) {
 		c := p.Client()
 		node.MustDo(t, c, "XADD", "s", "*", "f", "v")
 		if err := c.Do(t.Context(), "XADD", "s", "*", "f", strings.Repeat("x", size)).Err(); err == nil || err.Error() != oom {
