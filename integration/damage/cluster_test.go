@@ -158,8 +158,8 @@ func (s *site) fileOf(k packs.Key) string {
 	return files[slices.IndexFunc(files, func(f packs.File) bool { return f.Number == store.Find(k).FileOf() })].Path
 }
 
-// dropAgain matches the errors that ask for another run, or whose node has halted.
-var dropAgain = regexp.MustCompile("run the command again|connection lost|check millrace health")
+// dropAgain matches the errors that ask for another run, or whose node has halted during or before a call.
+var dropAgain = regexp.MustCompile("run the command again|connection lost|connection refused|check millrace health")
 
 // dropLostInCluster runs drop-lost until it succeeds, or advises a recovery. The cluster must then
 // have no lost entry.
