@@ -96,14 +96,14 @@ func prefetchRetention(pr *Prefetcher, s *keyspace.StreamValue, t streams.Trim, 
 		return
 	}
 	if acked {
-		ackedSweep(s, t, level).prefetch(pr.watched(s), step.resume.from, step.length)
+		ackedSweep(s, t, level).prefetch(pr, s, step.resume.from, step.length)
 		return
 	}
 
 	from := topic.Higher(step.resume.from, head.KeepFrom)
-	newSweep(s, t, holders, heldAside).prefetch(pr.watched(s), from, step.length)
+	newSweep(s, t, holders, heldAside).prefetch(pr, s, from, step.length)
 	if trimsAsFull(s, level) {
-		newSweep(s, t, AllGroups, heldCounted).prefetch(pr.watched(s), from, step.length)
+		newSweep(s, t, AllGroups, heldCounted).prefetch(pr, s, from, step.length)
 	}
 }
 

@@ -37,7 +37,8 @@ func retentionTrims(r *keyspace.Retention, now int64) (trims []streams.Trim) {
 
 // maintainRetention runs a step of the retention policy.
 func maintainRetention(c *Call, name []byte, s *keyspace.StreamValue, t *streamMaintenance) {
-	pass := retentionPass{c: c, s: s, length: t.length, from: t.resume.from, full: trimsAsFull(s, c.Level)}
+	pass := newRetentionPass(c, s, everywhere)
+	pass.length, pass.from = t.length, t.resume.from
 	if pass.from.IsZero() {
 		s.BeginRetention()
 	}
@@ -65,9 +66,14 @@ type retentionPass struct {
 	length  StepLength
 	reach   reach
 	full    bool       // trimsAsFull was true when the step began
+	long    bool       // likewise isLong
 	from    streams.ID // where the check for held entries starts
 	rest    streams.ID // where the next step continues it, or zero if it has ended
 	checked uint64     // the entries that the check has removed
+}
+
+func newRetentionPass(c *Call, s *keyspace.StreamValue, far reach) retentionPass {
+	return retentionPass{c: c, s: s, reach: far, full: trimsAsFull(s, c.Level), long: isLong(s)}
 }
 
 // reach is how far a pass trims after a held entry. It leaves the rest to maintenance.

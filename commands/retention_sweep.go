@@ -21,8 +21,14 @@ const (
 	maxRetainChecked = 8192   // entries checked, roughly; from feature.BoundedSteps on
 	maxRetainWhole   = 1024   // packs checked as a whole
 	maxRetainLoaded  = 24     // packs read, in a step of any length: the leader loads only so many
-	maxRetainAwaited = 1024   // packs read by a command, while the stream is full
+	maxRetainAwaited = 1024   // packs read in a short stream, or by a command while the stream is full
 )
+
+// minInexact is the length from which a sweep may leave cold entries to a later step, rather than wait
+// for the disk. In a shorter stream, packing changes no result.
+const minInexact = 1000
+
+func isLong(s *keyspace.StreamValue) bool { return s.Len() >= minInexact }
 
 // growingFor is how long after its last entry a stream counts as growing, in ms.
 const growingFor = 100
@@ -66,15 +72,27 @@ func (sw sweep) part(from streams.ID) streams.TrimRange {
 	return streams.TrimRange{From: from, UpTo: sw.upTo, MaxVisited: math.MaxUint64, KeepsNewest: sw.counting == heldAside}
 }
 
-func (sw sweep) wholePacks(length StepLength) streams.WholePacks {
-	return streams.WholePacks{Free: sw.held.hasNone, MaxVisited: length.limit(maxRetainWhole)}
+// wholePacks excludes a pack that another group has partly read, so that its missed entries are counted exactly.
+func (sw sweep) wholePacks(s *keyspace.StreamValue, length StepLength) streams.WholePacks {
+	free := func(span streams.Span) bool {
+		isPartlyRead := false
+		s.EachGroup(func(_ string, g *groups.Group) bool {
+			isPartlyRead = sw.holders.excludes(g) && !g.LastID().Less(span.First) && g.LastID().Less(span.Last)
+			return !isPartlyRead
+		})
+		return !isPartlyRead && sw.held.hasNone(span)
+	}
+	return streams.WholePacks{Free: free, MaxVisited: length.limit(maxRetainWhole)}
 }
 
 // prefetch loads the packs that a step of maintenance will read.
-func (sw sweep) prefetch(s *streams.Stream, from streams.ID, length StepLength) {
+func (sw sweep) prefetch(pr *Prefetcher, s *keyspace.StreamValue, from streams.ID, length StepLength) {
 	part := sw.part(from)
 	part.MaxPacks = maxRetainLoaded
-	streams.LoadForTrimPart(s, sw.trim, part, sw.wholePacks(length))
+	if !isLong(s) {
+		part.MaxPacks = maxRetainAwaited
+	}
+	streams.LoadForTrimPart(pr.watched(s), sw.trim, part, sw.wholePacks(s, length))
 }
 
 // sweep runs this step's part of a sweep.
@@ -106,7 +124,7 @@ func (p *retentionPass) sweep(sw sweep) (removed swept) {
 // sweepPacks removes whole packs. It returns them, and the part whose entries this step must still check.
 func (p *retentionPass) sweepPacks(sw sweep, part streams.TrimRange) ([]streams.Span, streams.TrimRange) {
 	c, s := p.c, p.s
-	whole := s.TrimWholePacks(sw.trim, part, sw.wholePacks(p.length))
+	whole := s.TrimWholePacks(sw.trim, part, sw.wholePacks(s, p.length))
 	if n := len(whole.Removed); n > 0 {
 		recordTrimmed(c, s, whole.Removed[n-1].Last)
 	}
@@ -115,20 +133,20 @@ func (p *retentionPass) sweepPacks(sw sweep, part streams.TrimRange) ([]streams.
 	}
 
 	part.MaxPacks = maxRetainLoaded
-	if p.reach == waitingForDisk {
+	if p.reach == waitingForDisk || !p.long {
 		part.MaxPacks = maxRetainAwaited
 	}
 
 	beforeEnd, hasEnd := whole.End.Prev()
 	switch {
-	case p.reach == withoutDisk && s.HasPacks():
+	case p.reach == withoutDisk && p.long && s.HasPacks():
 		part.From, _ = s.LastPacked().Next()
 		part.KeepsNewest = true // older entries must go first
 		retainSoon(c, s)
 	case whole.Bounded:
 		part.UpTo = topic.Lower(part.UpTo, beforeEnd)
 		p.continueAt(whole.End)
-	case hasEnd && p.followsProducers(sw):
+	case hasEnd && p.long && p.followsProducers(sw):
 		// The limit has moved since the leader loaded the pack in which it lay.
 		part.UpTo = topic.Lower(part.UpTo, beforeEnd)
 		retainSoon(c, s)
@@ -193,7 +211,7 @@ func (w swept) releaseFrom(c *Call, s *keyspace.StreamValue, holders Holders) {
 	}
 }
 
-// unreadOf returns an upper bound on the removed entries that a group had not reached.
+// unreadOf counts the removed entries that a group had not reached.
 func (w swept) unreadOf(g *groups.Group) uint64 {
 	read := sort.Search(len(w.ids), func(i int) bool { return g.LastID().Less(w.ids[i]) })
 	n := uint64(len(w.ids) - read)

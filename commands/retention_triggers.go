@@ -56,7 +56,7 @@ func retainAdded(c *Call, name []byte, s *keyspace.StreamValue) {
 
 // makeRoom trims a full stream at once, because the next XADD would fail before maintenance could run.
 func makeRoom(c *Call, name []byte, s *keyspace.StreamValue) {
-	if s.HasPacks() && !s.Retention().Acked {
+	if s.HasPacks() && isLong(s) && !s.Retention().Acked {
 		retainNow(c, name, s, withoutDisk)
 	}
 	if trimsAsFull(s, c.Level) {
@@ -89,7 +89,7 @@ func skipBeforeTrim(c *Call, s *keyspace.StreamValue) {
 
 // retainNow runs the first step of a pass within a command.
 func retainNow(c *Call, name []byte, s *keyspace.StreamValue, far reach) {
-	pass := retentionPass{c: c, s: s, reach: far, full: trimsAsFull(s, c.Level)}
+	pass := newRetentionPass(c, s, far)
 	pass.run(name)
 	if !pass.rest.IsZero() {
 		s.RequestMaintenance(c.Now)

@@ -5,19 +5,16 @@ import "iter"
 // TrimPart loads every pack that it visits. Where few entries must stay, a caller first removes the
 // packs that have none of them, with TrimWholePacks, which loads nothing.
 
-// A Span describes the live entries of a pack.
+// A Span describes consecutive entries.
 type Span struct {
-	First, Last ID // Last may be the ID of a deleted entry
+	First, Last ID
 	Entries     uint64
 }
 
-// span is the same on all replicas, which the lastLive of a pack that is not shared is not.
-func (r *packRef) span() Span {
-	if r.pack.shared {
-		return Span{r.firstLive, r.lastLive, uint64(r.live)}
-	}
-	return Span{r.firstLive, r.last, uint64(r.live)}
-}
+func (r *packRef) span() Span { return Span{r.firstLive, r.lastLive, uint64(r.live)} }
+
+// isFree is false for a pack that is not shared, because its last live ID is unknown.
+func (whole WholePacks) isFree(r *packRef) bool { return r.pack.shared && whole.Free(r.span()) }
 
 // WholePacks selects the packs that TrimWholePacks removes.
 type WholePacks struct {
@@ -32,7 +29,7 @@ type WholeTrim struct {
 	Bounded bool   // it has stopped at MaxVisited
 }
 
-// TrimWholePacks removes the free packs of a part, of which Stream.Trim would remove every entry.
+// TrimWholePacks removes the free blocks of a part, of which Stream.Trim would remove every entry.
 func TrimWholePacks(s *Stream, t Trim, p TrimRange, whole WholePacks) (result WholeTrim) {
 	var free []packRef
 	visited := 0
@@ -43,7 +40,7 @@ func TrimWholePacks(s *Stream, t Trim, p TrimRange, whole WholePacks) (result Wh
 			break
 		}
 		visited++
-		if whole.Free(r.span()) {
+		if whole.isFree(r) {
 			free = append(free, *r)
 		}
 	}
@@ -69,7 +66,7 @@ func LoadForTrimPart(s *Stream, t Trim, p TrimRange, whole WholePacks) {
 			return
 		}
 		visited++
-		if p.isBeyond(t, r, after) && whole.Free(r.span()) {
+		if p.isBeyond(t, r, after) && whole.isFree(r) {
 			continue
 		}
 
@@ -112,6 +109,9 @@ func packsOf(s *Stream, t Trim, p TrimRange) iter.Seq2[*packRef, Part] {
 
 // isBeyond reports whether a pack is in the part, and the entries after it suffice for the limit of a trim.
 func (p TrimRange) isBeyond(t Trim, r *packRef, after Part) bool {
-	last := r.span().Last
+	last := r.last // the same on all replicas, unlike lastLive of a pack that is not shared
+	if r.pack.shared {
+		last = r.lastLive
+	}
 	return !p.UpTo.Less(last) && t.removes(last, after.Entries+1, after.Bytes+1)
 }
