@@ -30,6 +30,14 @@ const minInexact = 1000
 
 func isLong(s *keyspace.StreamValue) bool { return s.Len() >= minInexact }
 
+// maxPacksRead returns the bound of a sweep, on which a step and its prefetch must agree.
+func maxPacksRead(far reach, long bool) int {
+	if far == waitingForDisk || !long {
+		return maxRetainAwaited
+	}
+	return maxRetainLoaded
+}
+
 // growingFor is how long after its last entry a stream counts as growing, in ms.
 const growingFor = 100
 
@@ -88,10 +96,7 @@ func (sw sweep) wholePacks(s *keyspace.StreamValue, length StepLength) streams.W
 // prefetch loads the packs that a step of maintenance will read.
 func (sw sweep) prefetch(pr *Prefetcher, s *keyspace.StreamValue, from streams.ID, length StepLength) {
 	part := sw.part(from)
-	part.MaxPacks = maxRetainLoaded
-	if !isLong(s) {
-		part.MaxPacks = maxRetainAwaited
-	}
+	part.MaxPacks = maxPacksRead(everywhere, isLong(s))
 	streams.LoadForTrimPart(pr.watched(s), sw.trim, part, sw.wholePacks(s, length))
 }
 
@@ -132,11 +137,7 @@ func (p *retentionPass) sweepPacks(sw sweep, part streams.TrimRange) ([]streams.
 		return whole.Removed, part
 	}
 
-	part.MaxPacks = maxRetainLoaded
-	if p.reach == waitingForDisk || !p.long {
-		part.MaxPacks = maxRetainAwaited
-	}
-
+	part.MaxPacks = maxPacksRead(p.reach, p.long)
 	beforeEnd, hasEnd := whole.End.Prev()
 	switch {
 	case p.reach == withoutDisk && p.long && s.HasPacks():
