@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/server/backup/store/bucket"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/web"
+	"github.com/millrace-io/millrace/server/web/console"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -25,7 +26,9 @@ func Outside(fs vfs.FS) assembly.Outside {
 		FS:      fs,
 		Buckets: bucket.Open,
 		Web: &assembly.Web{
-			New:          func(n assembly.WebNode, logger *slog.Logger) assembly.WebServer { return web.New(n, logger) },
+			New: func(n assembly.WebNode, logger *slog.Logger) assembly.WebServer {
+				return web.New(n, console.New, logger)
+			},
 			ServeWaiting: web.ServeWaiting,
 		},
 	}

@@ -18,9 +18,10 @@ import (
 	"github.com/spf13/pflag"
 	"go.uber.org/goleak"
 
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/web"
+	"github.com/millrace-io/millrace/server/web/webtest"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -76,9 +77,7 @@ func runFaulty(flags *pflag.FlagSet) error {
 	before := goleak.IgnoreCurrent()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	outside := server.Outside(vfs.WithFaults(vfs.OS(), state.hook))
-	outside.Wall = state.wall
-	n, err := assembly.Open(ctx, outside, c, logger)
+	n, err := assembly.Open(ctx, state.outside(), c, logger)
 	if err != nil {
 		return err
 	}
@@ -99,6 +98,18 @@ type machine struct {
 	full, broken atomic.Bool
 	ahead, delay atomic.Int64 // nanoseconds
 	power        power
+}
+
+// outside returns the environment of a node on this machine. The node has no console.
+func (m *machine) outside() assembly.Outside {
+	newServer := func(n assembly.WebNode, logger *slog.Logger) assembly.WebServer {
+		return web.New(n, webtest.NoConsole, logger)
+	}
+	return assembly.Outside{
+		FS:   vfs.WithFaults(vfs.OS(), m.hook),
+		Wall: m.wall,
+		Web:  &assembly.Web{New: newServer, ServeWaiting: web.ServeWaiting},
+	}
 }
 
 // readCommands executes fault commands until the test ends.

@@ -175,27 +175,6 @@ func TestChangeOfUsersHoldsAtOnceForTheAPI(t *testing.T) {
 }
 
 // What comes bit by bit must not wait in a proxy. nginx keeps 4 KB of other answers.
-func TestLiveAnswersPassProxies(t *testing.T) {
-	p := start(t, newDisk(), servertest.OnHTTP("auto"))
-	dial(t, p).Must(t, "XADD s * f v")
-	for path, accept := range map[string]string{
-		"/": "text/event-stream", "/v1/streams/s/follow": "text/event-stream", "/v1/channels/c/messages": "", "/run?command=PING": "text/plain", "/tail": "text/plain",
-	} {
-		method := "GET"
-		if accept == "text/plain" {
-			method = "POST"
-		}
-		r, err := http.NewRequestWithContext(t.Context(), method, "http://"+p.http.addr()+path, nil)
-		must.OK(t, err)
-		r.Header.Set("Accept", accept)
-		resp, err := http.DefaultClient.Do(r)
-		must.OK(t, err)
-		defer resp.Body.Close()
-		if got := resp.Header.Get("X-Accel-Buffering"); resp.StatusCode != http.StatusOK || got != "no" {
-			t.Errorf("%s: %s, X-Accel-Buffering is %q", path, resp.Status, got)
-		}
-	}
-}
 
 // The dashboard and the alerts stand beside the program, and ask for its metrics by name.
 func TestDashboardAndAlertsAskForWhatIsExported(t *testing.T) {

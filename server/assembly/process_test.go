@@ -21,6 +21,7 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/servertest"
 	"github.com/millrace-io/millrace/server/web"
+	"github.com/millrace-io/millrace/server/web/webtest"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -77,11 +78,11 @@ func fsync(mode config.Fsync) func(*config.Config) {
 	return func(c *config.Config) { c.Fsync = mode }
 }
 
-// complete adds HTTP and buckets to an environment, as package server does.
+// complete adds HTTP and buckets to an environment, as package server does, but no console.
 func complete(o Outside) Outside {
 	o.Buckets = bucket.Open
 	o.Web = &Web{
-		New:          func(n WebNode, logger *slog.Logger) WebServer { return web.New(n, logger) },
+		New:          func(n WebNode, logger *slog.Logger) WebServer { return web.New(n, webtest.NoConsole, logger) },
 		ServeWaiting: web.ServeWaiting,
 	}
 	return o

@@ -38,3 +38,17 @@ func TestTopicCommandsRunBesideAPause(t *testing.T) {
 		c.Expect(t, strings.Repeat("XADD t * k 1\nTYPE t => stream\n", 100)+"XLEN t => 100")
 	})
 }
+
+func TestHistoryRecordsATopicAsOneStream(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk(), servertest.InPartitions(4))
+	dial(t, p).Expect(t, `XQ.TOPIC t SHARDS 4 KEY k
+		XADD t * k 1
+		XADD t * k 2
+		XADD t * k 3
+		XADD plain * k 1`)
+
+	if kept, _ := p.collector.Streams.Tracked(); len(kept) != 2 || kept[0].Name != "t" || kept[0].AddedEver != 3 {
+		t.Errorf("the history records %+v", kept)
+	}
+}

@@ -61,15 +61,21 @@ func Dial(t testing.TB, n *Node) *servertest.Client {
 
 var httpAddr = regexp.MustCompile(`over HTTP" addr=(\S+)`)
 
-// Reader returns a user of the node's console. login is user:password, or empty.
-func (n *Node) Reader(t *testing.T, login string) *servertest.Reader {
+// HTTPAddr waits until the node serves HTTP, and returns the address.
+func (n *Node) HTTPAddr(t testing.TB) string {
 	t.Helper()
 	var found []string
 	waittest.Until(t, "the node serves HTTP", func() bool {
 		found = httpAddr.FindStringSubmatch(n.Log.String())
 		return found != nil
 	})
-	return servertest.NewReader(t, found[1], login)
+	return found[1]
+}
+
+// Reader returns a user of the node's console. login is user:password, or empty.
+func (n *Node) Reader(t *testing.T, login string) *servertest.Reader {
+	t.Helper()
+	return servertest.NewReader(t, n.HTTPAddr(t), login)
 }
 
 // AwaitBlocked waits until that many clients are blocked.

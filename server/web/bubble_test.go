@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/server/web"
+	"github.com/millrace-io/millrace/server/web/console"
 )
 
 // addrConn is an in-process connection with a fake remote address.
@@ -43,7 +44,7 @@ func serveInProcess(t *testing.T, node web.Node) func(host string) net.Conn {
 	ln.close = sync.OnceFunc(func() { close(ln.closed) })
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- web.New(node, slog.New(slog.DiscardHandler)).Run(ctx, ln, nil) }()
+	go func() { ended <- web.New(node, console.New, slog.New(slog.DiscardHandler)).Run(ctx, ln, nil) }()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-ended; err != nil {

@@ -9,5 +9,5 @@
 //  3. Metrics are collected only on request.
 //  4. Unauthenticated clients cannot lock others out: their requests time out, and their connections are evicted for new ones.
 //
-// The package depends on the server only through the Node interface. Imported by server.
+// The package depends on the server only through the Node interface, and on the console through Console. Imported by server.
 package web

@@ -12,7 +12,6 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/api"
-	"github.com/millrace-io/millrace/server/web/console"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -31,6 +30,16 @@ type Node interface {
 	MayRead(user, certified string) func(key string) bool
 }
 
+// Console serves the pages for browsers. It is passed in, so that the tests of the API, the metrics
+// and the health checks do not depend on it.
+type Console interface {
+	http.Handler
+	// Login returns the credentials of a request, or nil.
+	Login(*http.Request) *loopback.Login
+	// WhileLoggedIn cancels the requests of a browser when it logs out.
+	WhileLoggedIn(http.Handler) http.Handler
+}
+
 const (
 	// maxHeader and headerTimeout limit the size of a request header and the time to send it.
 	maxHeader     = 16 << 10
@@ -47,6 +56,7 @@ type Server struct {
 	host   host
 	logger *slog.Logger
 	calls  *api.API
+	pages  Console
 }
 
 // host combines the node with its connection limit.
@@ -55,10 +65,14 @@ type host struct {
 	*connLimit
 }
 
-// New returns the server of a node.
-func New(node Node, logger *slog.Logger) *Server {
+// New returns the server of a node, with the console that newConsole creates.
+func New[C Console](node Node, newConsole func(loopback.Opener, *slog.Logger) C, logger *slog.Logger) *Server {
 	h := host{node, newConnLimit(node.MaxClients)}
-	return &Server{h, logger, api.New(node, h.Admit, logger)}
+	pages := newConsole(func(r *http.Request, login *loopback.Login, name string) (*loopback.Conn, error) {
+		return open(h, r, login, name)
+	}, logger)
+
+	return &Server{h, logger, api.New(node, h.Admit, logger), pages}
 }
 
 // EndStreams ends the API's streaming calls. The node must still be serving clients, because these calls return their unacknowledged
@@ -70,7 +84,7 @@ func (s *Server) EndStreams(ctx context.Context) { s.calls.EndStreams(ctx) }
 func (s *Server) Run(ctx context.Context, ln net.Listener, t func() *tls.Config) error {
 	mux := newDemux(limitedListener{ln, s.host.connLimit}, t)
 	srv := &http.Server{
-		Handler: withBodyTimeout(handler(s.host, s.calls, s.logger)), MaxHeaderBytes: maxHeader, ReadHeaderTimeout: headerTimeout, WriteTimeout: responseTimeout, IdleTimeout: idleTimeout,
+		Handler: withBodyTimeout(handler(s.host, s.calls, s.pages, s.logger)), MaxHeaderBytes: maxHeader, ReadHeaderTimeout: headerTimeout, WriteTimeout: responseTimeout, IdleTimeout: idleTimeout,
 		BaseContext: func(net.Listener) context.Context { return ctx }, // ends the event streams of open pages
 		ErrorLog:    slog.NewLogLogger(s.logger.Handler(), slog.LevelDebug),
 	}
@@ -96,14 +110,11 @@ func (s *Server) Run(ctx context.Context, ln net.Listener, t func() *tls.Config)
 	return err
 }
 
-func handler(node host, calls *api.API, logger *slog.Logger) http.Handler {
+func handler(node host, calls *api.API, pages Console, logger *slog.Logger) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { serveHealthz(w, node.Writes()) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { serveReadyz(w, r, node) })
 	mux.Handle("GET /metrics", requireInfo(node, metrics(node, logger)))
-	pages := console.New(func(r *http.Request, login *loopback.Login, name string) (*loopback.Conn, error) {
-		return open(node, r, login, name)
-	}, logger)
 	mux.Handle("/", pages)
 	mux.Handle("GET /v1", pages) // the human-readable API reference
 	plain := calls.Handler(pages.Login)

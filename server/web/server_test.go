@@ -20,6 +20,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web"
+	"github.com/millrace-io/millrace/server/web/console"
 )
 
 // fake is a node with canned replies.
@@ -95,7 +96,7 @@ func serve(t *testing.T, node web.Node) string {
 	must.OK(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- web.New(node, slog.New(slog.DiscardHandler)).Run(ctx, ln, nil) }()
+	go func() { done <- web.New(node, console.New, slog.New(slog.DiscardHandler)).Run(ctx, ln, nil) }()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-done; err != nil {

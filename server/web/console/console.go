@@ -26,13 +26,9 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// Open connects to the node on behalf of the client that sent r. login may be nil. CLIENT LIST shows the connection under name. A
-// *loopback.Refused error describes what the client must do to be accepted.
-type Open func(r *http.Request, login *loopback.Login, name string) (*loopback.Conn, error)
-
 // Console serves the pages.
 type Console struct {
-	open   Open
+	open   loopback.Opener
 	logger *slog.Logger
 	mux    *http.ServeMux
 	logins logins
@@ -45,7 +41,7 @@ type Console struct {
 }
 
 // New returns the handler of all pages.
-func New(open Open, logger *slog.Logger) *Console {
+func New(open loopback.Opener, logger *slog.Logger) *Console {
 	c := &Console{open: open, logger: logger, mux: http.NewServeMux(), epoch: rand.Text()[:8]}
 	files, err := fs.Sub(assets, "assets")
 	if err != nil {

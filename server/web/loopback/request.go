@@ -7,6 +7,10 @@ import (
 	"strings"
 )
 
+// Opener connects to the node on behalf of the client that sent r. login may be nil. CLIENT LIST shows
+// the connection under name. A *Refused error describes what the client must do to be accepted.
+type Opener func(r *http.Request, login *Login, name string) (*Conn, error)
+
 // FromRequest returns the client that sent an HTTP request. login may be nil. A request without a login must use a host name that the
 // node knows: otherwise a web page could direct a browser here under another name (DNS rebinding) and read the responses.
 func FromRequest(node Node, r *http.Request, login *Login) (Client, error) {

@@ -1,4 +1,4 @@
-package assembly
+package server_test
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/servertest"
 )
 
@@ -101,20 +102,20 @@ var refusals = regexp.MustCompile(`(?i)NOPERM|no permissions|ACL permissions|ACL
 // What a user may do does not depend on the way in.
 func TestOneDoorAfterAnother(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), servertest.OnHTTP("auto"))
-	c := dial(t, p)
+	p := start(t, servertest.OnHTTP("auto"))
+	c := p.dial(t)
 	for _, key := range []string{"ours", "their"} {
 		c.Must(t, "SET "+key+":text hush")
 		c.Must(t, "RPUSH "+key+":list 1")
 		c.Must(t, "XADD "+key+":jobs 0-1 f hush")
 		c.Must(t, "XGROUP CREATE "+key+":jobs crew 0")
 	}
-	calls, err := grpc.NewClient(p.http.addr(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	calls, err := grpc.NewClient(p.http, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must.OK(t, err)
 	defer calls.Close()
 	for i, guest := range guests {
 		c.Must(t, "ACL SETUSER "+guest.name+" on >x "+guest.rules)
-		g := &visitor{t, p, guest.name, dial(t, p), calls}
+		g := &visitor{t, p, guest.name, p.dial(t), calls}
 		g.Must(t, "AUTH "+guest.name+" x")
 		for _, room := range rooms {
 			said := g.enter(room.door, room.does)
@@ -128,7 +129,7 @@ func TestOneDoorAfterAnother(t *testing.T) {
 // visitor is a user who tries all ways in.
 type visitor struct {
 	t    *testing.T
-	p    *process
+	p    *node
 	name string
 	*servertest.Client
 	calls *grpc.ClientConn
@@ -167,7 +168,7 @@ func (v *visitor) ask(method, path string) string {
 	case strings.HasSuffix(path, "/messages"):
 		body = `{"data": "hush"}`
 	}
-	r, err := http.NewRequest(method, "http://"+v.p.http.addr()+path, strings.NewReader(body))
+	r, err := http.NewRequest(method, "http://"+v.p.http+path, strings.NewReader(body))
 	must.OK(v.t, err)
 	r.SetBasicAuth(v.name, "x")
 	r.Header.Set("Content-Type", kind)
@@ -184,7 +185,7 @@ func (v *visitor) ask(method, path string) string {
 
 func (v *visitor) call(does string) string {
 	login := "Basic " + base64.StdEncoding.EncodeToString([]byte(v.name+":x"))
-	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(v.t.Context(), "authorization", login), patience)
+	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(v.t.Context(), "authorization", login), waittest.Patience)
 	defer cancel()
 	name, of, _ := strings.Cut(does, " ")
 	var err error

@@ -1,4 +1,4 @@
-package assembly
+package server_test
 
 import (
 	"fmt"
@@ -23,9 +23,9 @@ import (
 )
 
 // request returns the status and the body of the response. header has names and values.
-func (p *process) request(t *testing.T, method, path, body string, header ...string) string {
+func (p *node) request(t *testing.T, method, path, body string, header ...string) string {
 	t.Helper()
-	r, err := http.NewRequest(method, "http://"+p.http.addr()+path, strings.NewReader(body))
+	r, err := http.NewRequest(method, "http://"+p.http+path, strings.NewReader(body))
 	must.OK(t, err)
 	for pair := range slices.Chunk(header, 2) {
 		r.Header.Set(pair[0], pair[1])
@@ -38,8 +38,8 @@ func (p *process) request(t *testing.T, method, path, body string, header ...str
 	return fmt.Sprint(response.StatusCode, " ", string(text))
 }
 
-func (p *process) dialGRPC(t *testing.T) *grpc.ClientConn {
-	conn, err := grpc.NewClient(p.http.addr(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+func (p *node) dialGRPC(t *testing.T) *grpc.ClientConn {
+	conn, err := grpc.NewClient(p.http, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must.OK(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	return conn
@@ -47,8 +47,8 @@ func (p *process) dialGRPC(t *testing.T) *grpc.ClientConn {
 
 func TestProtectedModeRejectsForwardedRequests(t *testing.T) {
 	t.Parallel()
-	p := start(t, newDisk(), servertest.OnHTTP("127.0.0.1:0"))
-	c, streams := dial(t, p), api.NewStreamsClient(p.dialGRPC(t))
+	p := start(t, servertest.OnHTTP("127.0.0.1:0"))
+	c, streams := p.dial(t), api.NewStreamsClient(p.dialGRPC(t))
 	c.Must(t, "XADD jobs * f v")
 	want := func(status string, header ...string) {
 		t.Helper()
@@ -85,7 +85,7 @@ func TestRequestOfTinyFieldsIsRejectedBeforeItIsDecoded(t *testing.T) {
 	}
 	const size, maxMemory = 10 << 20, 128 << 20
 	runtime.GC()
-	p := start(t, newDisk(), servertest.OnHTTP("127.0.0.1:0"), func(c *config.Config) { c.MaxMemory = maxMemory })
+	p := start(t, servertest.OnHTTP("127.0.0.1:0"), func(c *config.Config) { c.MaxMemory = maxMemory })
 	conn := p.dialGRPC(t)
 	post := func(path, begin, element, end string) func() string {
 		return func() string {
@@ -128,5 +128,27 @@ func TestRequestOfTinyFieldsIsRejectedBeforeItIsDecoded(t *testing.T) {
 	got = p.request(t, "POST", "/v1/streams/s/batches", `{"entries":[`+strings.Repeat(`{"fields":{"a":1}},`, 10_000)+`{"fields":{"a":1}}]}`)
 	if !strings.HasPrefix(got, "200") {
 		t.Errorf("a batch of 10,000 entries: %.200s", got)
+	}
+}
+
+func TestLiveAnswersPassProxies(t *testing.T) {
+	p := start(t, servertest.OnHTTP("auto"))
+	p.dial(t).Must(t, "XADD s * f v")
+	for path, accept := range map[string]string{
+		"/": "text/event-stream", "/v1/streams/s/follow": "text/event-stream", "/v1/channels/c/messages": "", "/run?command=PING": "text/plain", "/tail": "text/plain",
+	} {
+		method := "GET"
+		if accept == "text/plain" {
+			method = "POST"
+		}
+		r, err := http.NewRequestWithContext(t.Context(), method, "http://"+p.http+path, nil)
+		must.OK(t, err)
+		r.Header.Set("Accept", accept)
+		resp, err := http.DefaultClient.Do(r)
+		must.OK(t, err)
+		defer resp.Body.Close()
+		if got := resp.Header.Get("X-Accel-Buffering"); resp.StatusCode != http.StatusOK || got != "no" {
+			t.Errorf("%s: %s, X-Accel-Buffering is %q", path, resp.Status, got)
+		}
 	}
 }
