@@ -14,6 +14,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/loadgen"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 )
@@ -93,9 +94,8 @@ func (j *job) appendByRedis(each int) (time.Duration, error) {
 		return 0, err
 	}
 	defer load.CloseAll(conns)
-	add := load.Command("XADD", j.key, "*", "f", payload)
 	return load.Each(conns, func(_ int, c *load.Conn) error {
-		return c.Pipeline(each, 1, func(int) []byte { return add })
+		return c.Pipeline(each, 1, func(int) []byte { return j.add() })
 	})
 }
 
@@ -106,10 +106,9 @@ func (j *job) publishCalls(each int) (time.Duration, error) {
 		return 0, err
 	}
 	defer nc.Close()
-	body := []byte(payload)
 	took, err := loadgen.Concurrently(inFlight, func(int) error {
 		for range each {
-			if _, err := js.Publish(j.subject(), body); err != nil {
+			if _, err := js.Publish(j.subject(), []byte(payload.Small())); err != nil {
 				return err
 			}
 		}
@@ -126,9 +125,9 @@ func (j *job) dialAPI() (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:"+j.api, grpc.WithTransportCredentials(insecure.NewCredentials()))
 }
 
-// entry returns the request that the API clients send.
+// entry returns a request of the API clients.
 func (j *job) entry() *millracev1.AppendRequest {
-	return &millracev1.AppendRequest{Stream: j.key, Fields: []*millracev1.Field{{Name: "f", Value: []byte(payload)}}}
+	return &millracev1.AppendRequest{Stream: j.key, Fields: []*millracev1.Field{{Name: "f", Value: []byte(payload.Small())}}}
 }
 
 func (j *job) appendCalls(each int) (time.Duration, error) {
@@ -137,10 +136,10 @@ func (j *job) appendCalls(each int) (time.Duration, error) {
 		return 0, err
 	}
 	defer conn.Close()
-	streams, entry := millracev1.NewStreamsClient(conn), j.entry()
+	streams := millracev1.NewStreamsClient(conn)
 	return loadgen.Concurrently(inFlight, func(int) error {
 		for range each {
-			if _, err := streams.Append(context.Background(), entry); err != nil {
+			if _, err := streams.Append(context.Background(), j.entry()); err != nil {
 				return err
 			}
 		}
@@ -159,12 +158,12 @@ func (j *job) appendStream(each int) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	entry, window := j.entry(), make(chan struct{}, inFlight)
+	window := make(chan struct{}, inFlight)
 	return loadgen.Concurrently(2, func(i int) error {
 		if i == 0 {
 			for range each * inFlight {
 				window <- struct{}{}
-				if err := stream.Send(entry); err != nil {
+				if err := stream.Send(j.entry()); err != nil {
 					return err
 				}
 			}

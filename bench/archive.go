@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const (
@@ -35,7 +36,7 @@ func archiveCases() (all []*testCase) {
 			name: fmt.Sprint("archive/xadd/", depth), title: fmt.Sprintf("XADD of 100 B with backup-log, 50 connections, depth %d", depth), mode: always,
 			peers: []kind{millraceNoArchive}, metrics: []metric{{unit: "entries/s", goal: 0.97}}, fresh: true,
 			setup: (*job).archiveOwn, measure: func(j *job) ([]float64, error) {
-				rate, err := j.addOrders(4*j.appended(100, depth), depth) // long enough to write several archive files
+				rate, err := j.addOrders(4*j.appended(depth), depth) // long enough to write several archive files
 				return []float64{rate}, err
 			},
 		})
@@ -131,7 +132,7 @@ func (s *spread) besideCuts() (values []float64, err error) {
 		if err := before(); err != nil {
 			return nil, err
 		}
-		h, err := s.latencyDuring(s.add(), 500, func(*load.Conn) error { time.Sleep(s.scaledDuration(10 * time.Second)); return nil })
+		h, err := s.latencyDuring(s.add, 500, func(*load.Conn) error { time.Sleep(s.scaledDuration(10 * time.Second)); return nil })
 		if err != nil {
 			return nil, err
 		}
@@ -185,7 +186,7 @@ func (j *job) restoreEvents() ([]float64, error) {
 	n := j.scaled(replayedEvents)
 	_, err = c.Do("XGROUP", "CREATE", j.key, "crew", "0", "MKSTREAM")
 	for i := 0; i < n && err == nil; i++ {
-		id, unadded := c.Do("XADD", j.key, "MAXLEN", "~", "100000", "*", "f", halfRandom(len(payload)))
+		id, unadded := c.Do("XADD", j.key, "MAXLEN", "~", "100000", "*", "f", halfRandom(payload.SmallBytes))
 		_, unread := c.Do("XREADGROUP", "GROUP", "crew", "ann", "COUNT", "1", "STREAMS", j.key, ">")
 		_, err = c.Do("XACK", j.key, "crew", id.Text)
 		err = errors.Join(unadded, unread, err)

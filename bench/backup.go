@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const (
@@ -81,7 +82,7 @@ func (j *job) fillLongStream(entries int) error {
 	if err != nil {
 		return err
 	}
-	err = j.fillUp(longStream, int(has.Int), j.scaled(entries), func() string { return halfRandom(len(payload)) })
+	err = j.fillUp(longStream, int(has.Int), j.scaled(entries), func() string { return halfRandom(payload.SmallBytes) })
 	if err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func (j *job) backupSpeed() ([]float64, error) {
 		if err := j.bench.command(args...); err != nil {
 			return nil, err
 		}
-		megabytes := float64(j.scaled(backedUp)) * float64(len(payload)) / 1e6
+		megabytes := float64(j.scaled(backedUp)) * float64(payload.SmallBytes) / 1e6
 		speeds = append(speeds, megabytes/time.Since(began).Seconds())
 	}
 	return speeds, nil

@@ -24,17 +24,16 @@ func limitCases() (all []*testCase) {
 			mode:  mode, peers: []kind{redis, bare},
 			metrics: []metric{{unit: "commands/s"}},
 			measure: func(j *job) ([]float64, error) {
-				rate, err := j.redisBenchmark(j.appended(len(command[len(command)-1]), depth), clients, depth, command...)
+				rate, err := j.redisBenchmark(j.appended(depth), clients, depth, command...)
 				return []float64{rate}, errors.Join(err, j.deleteKey(longStream))
 			},
 		})
 	}
 	for _, depth := range []int{1, 16} {
 		add("get", never, depth, "GET", "x")
-		add("xadd/always", always, depth, "XADD", longStream, "*", "f", payload)
+		add("xadd/always", always, depth, "XADD", longStream, "*", "f", randomEvent)
 	}
-	add("xadd/always/4096B", always, 16, "XADD", longStream, "*", "f", strings.Repeat("x", 4096))
-	add("xadd/no", never, 1, "XADD", longStream, "*", "f", payload)
+	add("xadd/no", never, 1, "XADD", longStream, "*", "f", randomEvent)
 	return all
 }
 
@@ -137,7 +136,7 @@ func (b *bareServer) read(fd int32) (commands int, err error) {
 		}
 		return 0, b.watch(client)
 	}
-	rest := b.in[len(b.in):][:64<<10]
+	rest := b.in[len(b.in):][:256<<10]
 	n, _ := unix.Read(int(fd), rest)
 	if n <= 0 {
 		delete(b.star, fd)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/syncx"
 )
 
@@ -56,7 +57,7 @@ func bareRaft(j *job, groups int) (_ []float64, err error) {
 	futures := make([]raft.ApplyFuture, groups)
 	for range rounds {
 		for i, leader := range leaders {
-			futures[i] = leader.Apply([]byte(payload), 0)
+			futures[i] = leader.Apply([]byte(payload.Small()), 0)
 		}
 		for _, f := range futures {
 			err = errors.Join(err, f.Error())

@@ -199,7 +199,39 @@ func (b *bench) runCase(c *testCase) (*result, error) {
 	return r, nil
 }
 
+// minRound is the shortest time for which a round repeats its workload.
+const minRound = 5 * time.Second
+
+// runRound returns the medians of a round's repetitions. A short first repetition of a case is the
+// warm-up, and does not count. A case with a cap on its rounds is slow, and runs once in each.
 func (b *bench) runRound(c *testCase, k kind, round int, running map[kind]*job) ([]float64, error) {
+	least := (&job{bench: b}).scaledDuration(minRound)
+	repetitions := make([][]float64, len(c.metrics))
+	for repetition, began := 0, time.Now(); len(repetitions[0]) == 0 || time.Since(began) < least; repetition++ {
+		values, err := b.runOnce(c, k, round+repetition*(b.rounds|1), running) // odd steps, as some cases alternate by it
+		if err != nil || c.rounds > 0 {
+			return values, err
+		}
+
+		if round == 0 && repetition == 0 && time.Since(began) < least {
+			began = time.Now()
+			continue
+		}
+		repetitions = repetitions[:len(values)]
+		for i, v := range values {
+			repetitions[i] = append(repetitions[i], v)
+		}
+	}
+
+	medians := make([]float64, len(repetitions))
+	for i := range medians {
+		medians[i] = median(repetitions[i])
+	}
+	return medians, nil
+}
+
+// runOnce runs the workload of a case. No two runs on one server have the same round.
+func (b *bench) runOnce(c *testCase, k kind, round int, running map[kind]*job) ([]float64, error) {
 	j := running[k]
 	if j == nil {
 		s, err := b.serve(k, c)

@@ -8,6 +8,7 @@ import "slices"
 func cases() []*testCase {
 	var all []*testCase
 	all = append(all, xaddCases()...)
+	all = append(all, byteCases()...)
 	all = append(all, longCases()...)
 	all = append(all, tlsCases()...)
 	all = append(all, partitionCases()...)
@@ -55,7 +56,7 @@ func cases() []*testCase {
 	all = append(all, pipelineCases()...)
 	all = append(all, pauseCases(clusterNodes)...)
 	// From here on, clusters keep running until the benchmark exits.
-	all = append(all, clusterClientCase())
+	all = append(all, clusterBytesCase(), clusterClientCase())
 	all = append(all, clusterPipelineCases()...)
 	all = append(all, clusterCases()...)
 	all = append(all, backupCasesOfClusters()...) // they leave 500 MB in the cluster

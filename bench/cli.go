@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,7 +15,6 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -75,7 +75,7 @@ func (j *job) produceAndTail() ([]float64, error) {
 
 // writeOrders returns two unlinked files with the same entries: as JSON Lines, and as XADD commands.
 func (j *job) writeOrders(n int) (lines, commands *os.File, _ error) {
-	note := strings.Repeat("x", 33)
+	note := func(i int) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i)))[:33] }
 	write := func(record func(i int) []byte) (*os.File, error) {
 		f, err := os.CreateTemp("", "orders")
 		if err != nil {
@@ -88,11 +88,11 @@ func (j *job) writeOrders(n int) (lines, commands *os.File, _ error) {
 		return f, errors.Join(os.Remove(f.Name()), w.Flush(), f.Sync())
 	}
 	lines, linesErr := write(func(i int) []byte {
-		return fmt.Appendf(nil, `{"order":"%07d","type":"order.eu.paid","total":19.90,"note":%q}`+"\n", i, note)
+		return fmt.Appendf(nil, `{"order":"%07d","type":"order.eu.paid","total":19.90,"note":%q}`+"\n", i, note(i))
 	})
 	commands, commandsErr := write(func(i int) []byte {
 		return load.Command("XADD", j.key, "IDMP", "ABCDEFGHIJKL", strconv.Itoa(i+1), "*",
-			"order", fmt.Sprintf("%07d", i), "type", "order.eu.paid", "total", "19.90", "note", note)
+			"order", fmt.Sprintf("%07d", i), "type", "order.eu.paid", "total", "19.90", "note", note(i))
 	})
 	return lines, commands, errors.Join(linesErr, commandsErr)
 }
@@ -104,7 +104,7 @@ func (j *job) benchAgainstRedisBenchmark() ([]float64, error) {
 		return nil, fmt.Errorf("millrace bench: %w", err)
 	}
 	own := report.Produce
-	took, err := secondsOf(j.redisTool("redis-benchmark", "-c", "50", "-P", "16", "-n", fmt.Sprint(own.Entries), "XADD", j.key, "*", "data", payload).Run)
+	took, err := secondsOf(j.redisTool("redis-benchmark", "-c", "50", "-P", "16", "-r", "2000000000", "-n", fmt.Sprint(own.Entries), "XADD", j.key, "*", "data", randomEvent).Run)
 	return []float64{own.PerSecond, own.PerSecond * took / float64(own.Entries)}, err
 }
 

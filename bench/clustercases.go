@@ -78,11 +78,11 @@ func (j *job) throughLeader(measure func(*job) ([]float64, error)) ([]float64, e
 
 func (j *job) xaddAtDepths() ([]float64, error) {
 	return j.atEachDepth(func(at *job, depth int) ([]float64, error) {
-		values, err := at.xadd(100, 50, depth)
+		values, err := at.xadd(50, depth)
 		if err != nil {
 			return nil, err
 		}
-		return values, at.expectOnEach(at.appended(100, depth), "XLEN", at.key)
+		return values, at.expectOnEach(at.appended(depth), "XLEN", at.key)
 	})
 }
 

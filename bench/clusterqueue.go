@@ -50,14 +50,13 @@ func (j *job) workQueue(each int) ([]float64, error) {
 	n := each * queueProducers
 	var left atomic.Int64
 	left.Store(int64(n))
-	add := load.Command("XADD", j.key, "*", "f", payload)
 	last := make([]time.Time, len(conns))
 	started := time.Now()
 	_, err = load.Each(conns, func(i int, c *load.Conn) error {
 		if i < consumers {
 			return j.consume(c, i, queueBatch, &left, &last[i])
 		}
-		err := c.Pipeline(each, queueBatch, func(int) []byte { return add })
+		err := c.Pipeline(each, queueBatch, func(int) []byte { return j.add() })
 		last[i] = time.Now()
 		return err
 	})

@@ -3,8 +3,6 @@
 package main
 
 import (
-	"bytes"
-	"fmt"
 	"strconv"
 	"strings"
 	"sync"
@@ -54,20 +52,6 @@ func collectionMemoryCases() (all []*testCase) {
 	return append(all, memoryCase("job", "each of 300,000 jobs of BullMQ that wait", 1.2, func(j *job) ([]float64, error) {
 		return j.jobMemory(j.scaled(300_000))
 	}))
-}
-
-// fillBy runs a command n times, replacing KEY with the job's key and # with the 12-digit iteration number.
-func (j *job) fillBy(command string, n int) error {
-	c, err := load.Dial(j.addr)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	const number = "############"
-	form := load.Command(strings.Fields(strings.NewReplacer("KEY", j.key, "#", number).Replace(command))...)
-	return c.Pipeline(n, 512, func(i int) []byte {
-		return bytes.ReplaceAll(form, []byte(number), fmt.Appendf(nil, "%012d", i))
-	})
 }
 
 // pops pushes n elements to blocked workers, and returns the elements per second.

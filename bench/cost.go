@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"path/filepath"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/loadgen"
 	"github.com/millrace-io/millrace/internal/syncx"
 )
@@ -65,7 +65,7 @@ func streamCosts(j *job, entries int) ([]float64, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	peak := make(chan float64, 1)
 	go func() { peak <- peakDiskUse(ctx, j) }()
-	took, err := addValues(j, n, func() string { return randomText(costValueBytes) })
+	took, err := addValues(j, n, func() string { return payload.Random(costValueBytes) })
 	err = errors.Join(err, awaitEntries(j, n))
 	tieredJob{j}.stableDiskSpace(2 * time.Second)
 	stop()
@@ -160,18 +160,7 @@ func expectEntries(j *job, n int) error {
 	return j.countMessages(js, n)
 }
 
-// jsonEvent returns an order event of about 400 bytes, with a random UUID, a time, numbers and enumerations.
-func jsonEvent() string {
-	pick := func(of ...string) string { return of[rand.IntN(len(of))] }
-	return fmt.Sprintf(`{"id":"%08x-%04x-4%03x-a%03x-%012x","type":"order.%s","time":"%s","source":"checkout-service",`+
-		`"customer":{"id":%d,"country":"%s","tier":"%s"},"items":[{"sku":"SKU-%05d","quantity":%d,"cents":%d},`+
-		`{"sku":"SKU-%05d","quantity":%d,"cents":%d}],"currency":"%s","payment":{"method":"%s","status":"authorized"},"version":3}`,
-		rand.Uint32(), rand.IntN(1<<16), rand.IntN(1<<12), rand.IntN(1<<12), rand.Int64N(1<<48),
-		pick("created", "paid", "shipped", "refunded"), time.Now().UTC().Format("2006-01-02T15:04:05.000Z"),
-		rand.IntN(1e6), pick("DE", "FR", "US", "GB", "JP"), pick("free", "standard", "premium"),
-		rand.IntN(1e4), 1+rand.IntN(5), rand.IntN(2e4), rand.IntN(1e4), 1+rand.IntN(5), rand.IntN(2e4),
-		pick("EUR", "USD", "GBP"), pick("card", "invoice", "wallet"))
-}
+func jsonEvent() string { return payload.JSON(400) }
 
 // packedJSON runs cost/json. The explicit budget makes a release without a small tail write packs too.
 func packedJSON(j *job) (ratios []float64, err error) {
@@ -214,7 +203,7 @@ func capacity(j *job) (_ []float64, err error) {
 	if err := j.run(); err != nil {
 		return nil, err
 	}
-	_, err = addValues(j, costEntries, func() string { return randomText(costValueBytes) })
+	_, err = addValues(j, costEntries, func() string { return payload.Random(costValueBytes) })
 	if err == nil || !strings.Contains(err.Error(), "MISCONF") {
 		return nil, fmt.Errorf("a full disk did not cause MISCONF: %w", err)
 	}

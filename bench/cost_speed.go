@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 // replayBytes is the size of the stream of the cost/replay/... cases.
@@ -69,9 +70,9 @@ func exceedTail(j *job) (int, error) {
 func addBeyondTail(j *job) (rates []float64, _ error) {
 	length, err := exceedTail(j)
 	for _, depth := range []int{1, 16, 128} {
-		each := max(j.appended(100, depth)/50, 1)
+		each := max(j.appended(depth)/50, 1)
 		took, failed := tieredJob{j}.onFifty(func(_ int, c *load.Conn) error {
-			return c.Pipeline(each, depth, func(int) []byte { return load.Command("XADD", j.key, "*", "f", randomText(100)) })
+			return c.Pipeline(each, depth, func(int) []byte { return load.Command("XADD", j.key, "*", "f", payload.Random(100)) })
 		})
 		rates, err = append(rates, float64(50*each)/took), errors.Join(err, failed)
 		length += 50 * each
@@ -88,7 +89,7 @@ func addAndTrim(j *job) (rates []float64, err error) {
 	for _, how := range []string{"~", "="} {
 		took, failed := tieredJob{j}.onFifty(func(_ int, c *load.Conn) error {
 			return c.Pipeline(each, 16, func(int) []byte {
-				return load.Command("XADD", longStream, "MAXLEN", how, strconv.Itoa(length), "*", "f", randomText(100))
+				return load.Command("XADD", longStream, "MAXLEN", how, strconv.Itoa(length), "*", "f", payload.Random(100))
 			})
 		})
 		rates, err = append(rates, float64(50*each)/took), errors.Join(err, failed)

@@ -10,6 +10,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
@@ -62,7 +63,7 @@ func (b *bench) halfOfRedis() (float64, error) {
 	}
 	defer s.stop()
 	j := &job{server: s, bench: b, key: "half"}
-	rates, err := j.xadd(100, 50, 1)
+	rates, err := j.xadd(50, 1)
 	if err != nil {
 		return 0, err
 	}
@@ -90,7 +91,7 @@ func (j *job) deliverAt(rate float64, n int) ([]float64, error) {
 		case 0:
 			return loadgen.OpenLoop(n, rate, func(_ int, due time.Time) error {
 				sent <- due
-				return c.Send(load.Command("XADD", j.key, "*", "t", strconv.FormatInt(int64(due.Sub(base)), 10), "f", payload))
+				return c.Send(load.Command("XADD", j.key, "*", "t", strconv.FormatInt(int64(due.Sub(base)), 10), "f", payload.Small()))
 			}, c.Flush)
 		case 1:
 			return recordReplies(producer, n, sent, appended)

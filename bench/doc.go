@@ -20,7 +20,9 @@
 //  3. checks at the end of a round that the server holds what was acknowledged
 //     (XLEN, XPENDING);
 //  4. checks by Millrace's counters, in mode always, that each write to the log
-//     was synced.
+//     was synced;
+//  5. stores JSON events or random bytes that differ from entry to entry (package payload);
+//  6. runs for at least five seconds after a warm-up, or for a gigabyte.
 //
 // The cluster/... cases run three nodes on this machine. They compare Millrace in mode always with a JetStream stream that has three
 // replicas and syncs either before it acknowledges (sync_interval: always) or after (its default). In these cases the acknowledged
@@ -32,6 +34,9 @@
 //
 // The spread/... cases start clusters in which each partition is replicated on only some nodes. Because all nodes share this machine,
 // spread/grow reports not the measured rate but the rate at which the busiest node would saturate its CPU.
+//
+// The bytes/... cases write and read a gigabyte of large values. Their client copies and parses none
+// of the values, because it shares the cores with the server.
 //
 // The long/... cases send 3.2 million commands to a new server, so that cold entries move to disk
 // and snapshots are taken. Most other cases end before that.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/bench/payload"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
@@ -64,7 +65,7 @@ func (n *faultNode) putEtcd(key string) ([]byte, error) {
 	request := protowire.AppendTag(nil, etcdPutKey, protowire.BytesType)
 	request = protowire.AppendString(request, key)
 	request = protowire.AppendTag(request, etcdPutValue, protowire.BytesType)
-	request = protowire.AppendString(request, payload)
+	request = protowire.AppendString(request, payload.Small())
 	return n.callEtcd("KV/Put", request)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 // failoverCase kills the leader under load, once in each round.
@@ -141,9 +142,8 @@ const natsAckTimeout = 100 * time.Millisecond
 func (w *writers) dial(s *server) (add func() (bool, error), hangUp func(), err error) {
 	if !s.isNATS() {
 		c, err := load.Dial(s.addr)
-		command := load.Command("XADD", w.key, "*", "f", payload)
 		return func() (bool, error) {
-			_, err := c.Call(command)
+			_, err := c.Do("XADD", w.key, "*", "f", payload.Small())
 			return err == nil, err
 		}, func() { c.Close() }, err
 	}
@@ -153,7 +153,7 @@ func (w *writers) dial(s *server) (add func() (bool, error), hangUp func(), err 
 	}
 	js, err := nc.JetStream(nats.MaxWait(natsAckTimeout))
 	return func() (bool, error) {
-		_, err := js.Publish(w.subject(), []byte(payload), nats.RetryWait(natsAckTimeout/4))
+		_, err := js.Publish(w.subject(), []byte(payload.Small()), nats.RetryWait(natsAckTimeout/4))
 		return err == nil, nil
 	}, nc.Close, err
 }

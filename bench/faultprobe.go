@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const (
@@ -99,7 +100,7 @@ func (p *prober) write() (err error) {
 		}
 	}
 	_ = c.SetDeadline(time.Now().Add(probeTimeout)) // Do reports a closed connection
-	if _, err = c.Do("SET", p.key, payload); err != nil {
+	if _, err = c.Do("SET", p.key, payload.Small()); err != nil {
 		c.Close()
 		return err
 	}

@@ -6,19 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const (
 	group     = "g"
 	consumers = 8
 )
-
-var payload = strings.Repeat("x", 100)
 
 // groupCases measure how fast a consumer group reads and acknowledges a stream.
 func groupCases() []*testCase {
@@ -43,7 +41,7 @@ func groupCases() []*testCase {
 
 // fill appends n entries of 100 bytes with the IDs 1-1 to n-1.
 func (j *job) fill(key string, n int) error {
-	return j.fillUp(key, 0, n, func() string { return payload })
+	return j.fillUp(key, 0, n, payload.Small)
 }
 
 // fillUp grows a stream to n entries, with values from the function value. has is the number of entries that the stream already holds.
@@ -163,7 +161,7 @@ func (j *job) roundTrips(n int) ([]float64, error) {
 				if k > 0 {
 					<-acked
 				}
-				return load.Command("XADD", j.key, "*", "f", payload)
+				return load.Command("XADD", j.key, "*", "f", payload.Small())
 			})
 		}
 		return j.receive(c, n, acked)

@@ -44,9 +44,14 @@ func topics() []topic {
 			{"go-redis TxPipeline, 100 callers", "clients/go-redis/multi", 0, redises},
 		}},
 		{"Large entries", []headline{
-			{"XADD of 1 KiB, pipeline of 16", "xadd/always/16/1024B", 0, redises},
-			{"XADD of 16 KiB, pipeline of 16", "xadd/always/16/16384B", 0, redises},
-			{"disk limit: direct synchronous writes of 1 MiB", "xadd/always/16/16384B", 1, nil},
+			{"XADD of 1 KiB of JSON", "bytes/add/json/1", 0, redises},
+			{"XADD of 16 KiB of JSON", "bytes/add/json/16", 0, redises},
+			{"XADD of 16 KiB, random", "bytes/add/random/16", 0, redises},
+			{"disk limit: direct synchronous writes of 1 MiB", "bytes/add/random/16", 3, nil},
+			{"4 consumers read and acknowledge 1 KiB of JSON", "bytes/read/json/1", 0, redises},
+			{"4 consumers read and acknowledge 16 KiB of JSON", "bytes/read/json/16", 0, redises},
+			{"XRANGE of 1 KiB of JSON", "bytes/read/json/1", 2, redises},
+			{"XRANGE of 16 KiB of JSON", "bytes/read/json/16", 2, redises},
 		}},
 		{"Latency", []headline{
 			{"XADD reply, p99 at 10,000 entries/s", "delivery/fixed", 2, redises},

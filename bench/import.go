@@ -27,7 +27,7 @@ func importCases() []*testCase {
 		measure: func(j *job) ([]float64, error) {
 			n := j.scaled(1_000_000)
 			return j.importRedis(n, func(old *job) error {
-				return errors.Join(old.fillBy("SET # "+payload, n), old.fillBy("EXPIRE # 3600", n/10))
+				return errors.Join(old.fillBy("SET # VALUE", n), old.fillBy("EXPIRE # 3600", n/10))
 			}, nil)
 		},
 	}, {
@@ -35,7 +35,7 @@ func importCases() []*testCase {
 		metrics: []metric{{name: "followed", unit: "writes/s", minimum: 50_000}, stop},
 		measure: func(j *job) ([]float64, error) {
 			n := j.scaled(2_000_000)
-			return j.importRedis(n, nil, func(old *job) error { return old.fillBy("XADD KEY * f "+payload, n) })
+			return j.importRedis(n, nil, func(old *job) error { return old.fillBy("XADD KEY * f VALUE", n) })
 		},
 	}}
 }

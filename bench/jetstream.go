@@ -58,7 +58,7 @@ func jetstreamCases() []*testCase {
 const publishers = 50
 
 func (j *job) publishAt(depth int) ([]float64, error) {
-	n := j.appended(100, depth) / publishers
+	n := j.appended(depth) / publishers
 	if j.kind == millrace {
 		return j.appendAt(n, depth)
 	}
@@ -76,9 +76,8 @@ func (j *job) appendAt(n, depth int) ([]float64, error) {
 		return nil, err
 	}
 	defer load.CloseAll(conns)
-	add := load.Command("XADD", j.key, "*", "f", payload)
 	took, err := load.Each(conns, func(_ int, c *load.Conn) error {
-		return c.Pipeline(n, depth, func(int) []byte { return add })
+		return c.Pipeline(n, depth, func(int) []byte { return j.add() })
 	})
 	if err != nil {
 		return nil, err
@@ -161,7 +160,7 @@ func (j *job) publishNATS(n, depth int) ([]float64, error) {
 		}
 		defer clients[i].Close()
 	}
-	took, err := loadgen.Concurrently(publishers, func(i int) error { return j.publishEach(clients[i], n, depth, j.samePayload()) })
+	took, err := loadgen.Concurrently(publishers, func(i int) error { return j.publishEach(clients[i], n, depth, j.smallMessages()) })
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +174,7 @@ func (j *job) consumeNATS(n int) ([]float64, error) {
 		return nil, err
 	}
 	defer nc.Close()
-	if err := j.publishEach(nc, n, 1000, j.samePayload()); err != nil {
+	if err := j.publishEach(nc, n, 1000, j.smallMessages()); err != nil {
 		return nil, err
 	}
 	_, err = js.AddConsumer(j.subject(), &nats.ConsumerConfig{Durable: group, AckPolicy: nats.AckExplicitPolicy, MaxAckPending: -1,

@@ -8,15 +8,16 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/nats-io/nats.go"
 )
 
 // messageAt returns the subject and the payload of a publisher's message.
 type messageAt func(i int) (subject string, value []byte)
 
-func (j *job) samePayload() messageAt {
-	subject, body := j.subject(), []byte(payload)
-	return func(int) (string, []byte) { return subject, body }
+func (j *job) smallMessages() messageAt {
+	subject := j.subject()
+	return func(int) (string, []byte) { return subject, []byte(payload.Small()) }
 }
 
 // publishEach publishes n messages, with at most depth of them unacknowledged, by the method that

@@ -13,6 +13,7 @@ import (
 	natsjs "github.com/nats-io/nats.go/jetstream"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
@@ -94,7 +95,7 @@ func (j keyedJob) write(n, size int, key keyChooser) (added int, rate float64, e
 	}
 	took, err := j.onFifty(func(conn int, c *load.Conn) error {
 		return c.Pipeline(each, 16, func(i int) []byte {
-			return load.Command("XADD", j.key, "*", "k", keyName(key(conn*each+i)), "v", randomText(size))
+			return load.Command("XADD", j.key, "*", "k", keyName(key(conn*each+i)), "v", payload.Random(size))
 		})
 	})
 	return each * publishers, float64(each*publishers) / took, err
@@ -116,7 +117,7 @@ func (j keyedJob) publishToSubjects(each, size int, key keyChooser) (time.Durati
 	}
 	return loadgen.Concurrently(publishers, func(conn int) error {
 		return j.publishEach(clients[conn], each, 16, func(i int) (string, []byte) {
-			return "keys." + keyName(key(conn*each+i)), []byte(randomText(size))
+			return "keys." + keyName(key(conn*each+i)), []byte(payload.Random(size))
 		})
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const (
@@ -21,11 +22,11 @@ const (
 // longCases compare long pipelined loads with Redis, and with the last release.
 func longCases() []*testCase {
 	all := []*testCase{
-		longCase("xadd/16", "XADD of 100 B, depth 16", 1.6, 0, benchmarked(16, "XADD s * f "+payload)),
+		longCase("xadd/16", "XADD of 100 B, depth 16", 1.6, 0, benchmarked(16, "XADD s * f "+randomEvent)),
 		longCase("xadd/128", "XADD of 100 B, depth 128", 2.1, 0, addAtDepth128),
-		longCase("xadd/maxlen", "XADD with MAXLEN ~, depth 128", 2.1, 0, benchmarked(128, "XADD s MAXLEN ~ 1000000 * f "+payload)),
+		longCase("xadd/maxlen", "XADD with MAXLEN ~, depth 128", 2.1, 0, benchmarked(128, "XADD s MAXLEN ~ 1000000 * f "+randomEvent)),
 		longCase("xadd/idmp", "XADD with IDMP, depth 128", 1.6, 0, addIdempotently),
-		longCase("xadd/streams", "XADD to 1,000 streams, depth 128", 1.6, 0, benchmarked(128, "-r 1000 XADD s:__rand_int__ * f "+payload)),
+		longCase("xadd/streams", "XADD to 1,000 streams, depth 128", 1.6, 0, benchmarked(128, "-r 1000 XADD s:__rand_int__ * f "+randomEvent)),
 	}
 	for _, test := range strings.Fields("set hset sadd lpush zadd") {
 		all = append(all, longCase(test, "the test "+test+" of redis-benchmark, depth 16", 1, 0, benchmarked(16, "-r 100000 -t "+test)))
@@ -85,7 +86,7 @@ func benchmarked(depth int, words string) func(*job) (float64, error) {
 }
 
 func addAtDepth128(j *job) (float64, error) {
-	rate, err := benchmarked(128, "XADD s * f "+payload)(j)
+	rate, err := benchmarked(128, "XADD s * f "+randomEvent)(j)
 	return rate, errors.Join(err, j.expectOnEach(j.longCount(128), "XLEN", "s"))
 }
 
@@ -98,14 +99,14 @@ func addIdempotently(j *job) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return benchmarked(128, "-r 1000000000 XADD s IDMP p __rand_int__ * f "+payload)(j)
+	return benchmarked(128, "-r 1000000000 XADD s IDMP p __rand_int__ * f "+randomEvent)(j)
 }
 
 // acknowledgeEach delivers all entries of a stream, and then measures their acknowledgment.
 func acknowledgeEach(j *job) (float64, error) {
 	const depth, batch = 16, 10_000
 	n := j.longCount(depth)
-	err := j.fillUp(j.key, 0, n, func() string { return payload })
+	err := j.fillUp(j.key, 0, n, payload.Small)
 	c, failed := load.Dial(j.addr)
 	if failed != nil {
 		return 0, failed
@@ -130,21 +131,26 @@ func acknowledgeEach(j *job) (float64, error) {
 // addInTransactions sends each transaction as one pipeline. MULTI and EXEC do not count as commands.
 func addInTransactions(j *job) (float64, error) {
 	const adds = 128
-	pipeline := [][]byte{load.Command("MULTI")}
-	for range adds {
-		pipeline = append(pipeline, j.add())
+	const depth = adds + 2
+	command := func(i int) []byte {
+		switch i % depth {
+		case 0:
+			return load.Command("MULTI")
+		case depth - 1:
+			return load.Command("EXEC")
+		}
+		return j.add()
 	}
-	pipeline = append(pipeline, load.Command("EXEC"))
 	n := j.longCount(adds)
 	took, err := tieredJob{j}.onFifty(func(_ int, c *load.Conn) error {
-		return c.Pipeline(n/longConnections/adds*len(pipeline), len(pipeline), func(i int) []byte { return pipeline[i%len(pipeline)] })
+		return c.Pipeline(n/longConnections/adds*depth, depth, command)
 	})
 	return float64(n) / took, errors.Join(err, j.expectInt(n, "XLEN", j.key))
 }
 
 func latencyBesideLoad(j *job) (float64, error) {
 	const rate = 50 // a reply takes about 10 ms, so one connection could not send many more
-	h, err := j.latencyDuring(j.add(), rate, func(*load.Conn) error {
+	h, err := j.latencyDuring(j.add, rate, func(*load.Conn) error {
 		_, err := addAtDepth128(j)
 		return err
 	})

@@ -56,7 +56,7 @@ func run() error {
 		plot    = flag.String("plot", "", "write the p99 of each minute of disk/three/day into this file, as SVG")
 		hosts   = flag.String("hosts", "", "run the nodes of spread/... in these network namespaces, six at least: \"name=address name=address ...\"")
 		binary  = flag.String("millrace", "", "measure this binary instead of building one")
-		release = flag.String("release", "", "compare with this binary of an earlier version in the cases cost/... and long/...")
+		release = flag.String("release", "", "compare with this binary of an earlier version in the cases bytes/..., cost/... and long/...")
 		cpu     = flag.String("cpuprofile", "", "make Millrace write a CPU profile to this file; each start overwrites it")
 		trace   = flag.String("trace", "", "make Millrace write an execution trace to this file; each start overwrites it")
 		silent  = flag.String("echo", "", "measure nothing, but run the echo service of the cases api/... at this address")

@@ -5,7 +5,6 @@ package main
 import (
 	"fmt"
 	"strconv"
-	"strings"
 )
 
 // partitionStreams is the number of streams that the multi-partition cases write to.
@@ -57,8 +56,8 @@ func (j *job) slowScripts() ([]float64, error) {
 
 // xaddSpread appends to random streams, and deletes them at the end.
 func (j *job) xaddSpread(streams, depth int) ([]float64, error) {
-	n := j.appended(100, depth)
-	rate, err := j.redisBenchmark(n, 50, depth, "-r", strconv.Itoa(streams), "XADD", "s:__rand_int__", "*", "f", strings.Repeat("x", 100))
+	n := j.appended(depth)
+	rate, err := j.redisBenchmark(n, 50, depth, "-r", strconv.Itoa(streams), "XADD", "s:__rand_int__", "*", "f", randomEvent)
 	if err != nil || j.kind == bare {
 		return []float64{rate}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
@@ -69,7 +70,7 @@ func pauseCases(nodes int) (all []*testCase) {
 
 func (j pauseJob) measure(b background) ([]float64, error) {
 	defer os.RemoveAll(j.backups()) // not earlier: deleting files delays the log
-	add := load.Command("XADD", "small", "*", "f", payload)
+	add := func() []byte { return load.Command("XADD", "small", "*", "f", payload.Small()) }
 	enough := int64(smallClientRate * j.scaledDuration(sampledFor).Seconds())
 	quiet, err := j.latency(add, smallClientRate, func(h *hdrhistogram.Histogram) bool { return h.TotalCount() <= enough })
 	if err != nil {
@@ -114,7 +115,7 @@ func (j pauseJob) ingestWhile(more func() bool) error {
 			return followUntil(c, &ended)
 		}
 		defer ended.Store(true)
-		add := func(int) []byte { return load.Command("XADD", ingestStream, "*", "f", randomText(1000)) }
+		add := func(int) []byte { return load.Command("XADD", ingestStream, "*", "f", payload.Random(1000)) }
 		for err == nil && more() {
 			err = loadgen.OpenLoop(ingestRate/depth/10, ingestRate/depth, func(int, time.Time) error { return c.Pipeline(depth, depth, add) }, c.Flush)
 		}
@@ -215,7 +216,7 @@ func (j pauseJob) scheduleJobs() error {
 	const ahead = 10 * time.Millisecond
 	for within := j.scaledDuration(4 * time.Second); ; within *= 2 {
 		at := time.Now().Add(within + ahead)
-		schedule := fmt.Sprintf("XQ.SCHEDULE KEY job-# AT %d * f %s", at.UnixMilli(), payload)
+		schedule := fmt.Sprintf("XQ.SCHEDULE KEY job-# AT %d * f VALUE", at.UnixMilli())
 		if err := errors.Join(j.deleteKey(j.key), j.fillBy(schedule, j.scaled(dueJobs)), j.awaitSnapshot()); err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const (
@@ -79,6 +80,9 @@ func (r *pipelineRun) prepare() error {
 			}
 		}
 	}
+	if r.sends("XREADGROUP-EMPTY") {
+		return r.conn.Skip("XGROUP", "CREATE", backlogKey, group, "0", "MKSTREAM")
+	}
 	entries := (r.scaled(maxPipelines) + 1) * unitsPerPipeline
 	if !r.sends("XACK") {
 		if !r.setup.cold {
@@ -122,7 +126,7 @@ func (r *pipelineRun) addEntries(key string, n int) error {
 }
 
 func addCommand(key string, n int) []byte {
-	return load.Command("XADD", key, "*", "k", strconv.Itoa(n%topicCustomers), "f", payload)
+	return load.Command("XADD", key, "*", "k", strconv.Itoa(n%topicCustomers), "f", payload.Small())
 }
 
 func (r *pipelineRun) nextPipeline() (pipeline []byte) {
@@ -149,6 +153,10 @@ func (r *pipelineRun) encode(command string, unit int) []byte {
 		return load.Command("XREADGROUP", "GROUP", group, "c", "COUNT", "1", "STREAMS", backlogKey, ">")
 	case "XREADGROUP-BLOCK":
 		return load.Command("XREADGROUP", "GROUP", group, "c", "COUNT", "1", "BLOCK", "10000", "STREAMS", backlogKey, ">")
+	case "XREADGROUP-EMPTY":
+		return r.encode("XREADGROUP", unit)
+	case "PUBLISH":
+		return load.Command("PUBLISH", "nobody", payload.Small())
 	case "XACK":
 		return load.Command("XACK", backlogKey, group, r.pending[unit])
 	}

@@ -25,6 +25,8 @@ func pipelineUnits() []pipelineUnit {
 		{"step", "XREADGROUP MULTI XACK XADD EXEC", "XREADGROUP XACK XADD"},
 		{"block", "XREADGROUP-BLOCK XACK", "XREADGROUP XACK"},
 		{"dbsize", "XADD DBSIZE", "XADD HLEN"},
+		{"empty", "XREADGROUP-EMPTY", ""},
+		{"publish", "PUBLISH", ""},
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const subscribers = 100
@@ -82,11 +83,11 @@ func (j *job) pairs(n int) ([]float64, error) {
 		return nil, err
 	}
 	defer load.CloseAll(conns)
-	add, publish := load.Command("XADD", j.key, "*", "f", payload), load.Command("PUBLISH", "nobody", payload)
+	publish := load.Command("PUBLISH", "nobody", payload.Small())
 	took, err := load.Each(conns, func(_ int, c *load.Conn) error {
 		return c.Pipeline(2*n, 32, func(i int) []byte {
 			if i%2 == 0 {
-				return add
+				return j.add()
 			}
 			return publish
 		})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 // asQueue returns XQ.SET arguments that make a group a work queue. Its timeout is so long that no entry is redelivered during the run.
@@ -131,7 +132,7 @@ func (j *job) scheduleAll() ([]float64, error) {
 	defer c.Close()
 	due := time.Now().Add(time.Duration(n)*100*time.Microsecond + 2*time.Second).Truncate(time.Millisecond)
 	err = c.Pipeline(n, 1000, func(i int) []byte {
-		return load.Command("XQ.SCHEDULE", stream, strconv.Itoa(i), "AT", strconv.FormatInt(due.UnixMilli(), 10), "*", "f", payload)
+		return load.Command("XQ.SCHEDULE", stream, strconv.Itoa(i), "AT", strconv.FormatInt(due.UnixMilli(), 10), "*", "f", payload.Small())
 	})
 	if err != nil {
 		return nil, err
@@ -166,7 +167,7 @@ func (j *job) cronAll(n, streams int) (time.Duration, error) {
 	due := time.Now().Add(time.Duration(n)*100*time.Microsecond + time.Second + time.Minute).Truncate(time.Minute)
 	err = c.Pipeline(n, 1000, func(i int) []byte {
 		rule := fmt.Sprintf("%d * *,%d *,%d *", due.UTC().Minute(), 1+i/4%28, 1+i/112%12)
-		return load.Command("XQ.SCHEDULE", key(i), strconv.Itoa(i), "CRON", rule, "TZ", zones[i%4], "FROM", strconv.FormatInt(due.UnixMilli(), 10), "*", "f", payload)
+		return load.Command("XQ.SCHEDULE", key(i), strconv.Itoa(i), "CRON", rule, "TZ", zones[i%4], "FROM", strconv.FormatInt(due.UnixMilli(), 10), "*", "f", payload.Small())
 	})
 	if err != nil {
 		return 0, err

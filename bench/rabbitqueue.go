@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/bench/payload"
 	amqp "github.com/rabbitmq/amqp091-go"
 	"golang.org/x/sync/errgroup"
 )
@@ -123,12 +124,11 @@ func (c *rabbitClient) prepare(queue string, consumer bool) (err error) {
 
 // publish sends n persistent messages in batches, and waits for the confirmations of each batch.
 func (c *rabbitClient) publish(ctx context.Context, queue string, n int) error {
-	message := amqp.Publishing{DeliveryMode: amqp.Persistent, Body: []byte(payload)}
 	for ; n > 0; n -= queueBatch {
 		c.socket.hold()
 		var err error
 		for i := 0; i < min(n, queueBatch) && err == nil; i++ {
-			err = c.Publish("", queue, false, false, message)
+			err = c.Publish("", queue, false, false, amqp.Publishing{DeliveryMode: amqp.Persistent, Body: []byte(payload.Small())})
 		}
 		if err := errors.Join(err, c.socket.release()); err != nil {
 			return err

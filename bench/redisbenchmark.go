@@ -12,6 +12,10 @@ import (
 	"strings"
 )
 
+// randomEvent is a JSON event of payload.SmallBytes, in which redis-benchmark replaces four numbers.
+// Their range is that of the keys if a case sets one with -r.
+const randomEvent = `{"id":"__rand_int__","type":"order.paid","by":"__rand_int__","at":"__rand_int__","n":"__rand_int__"}`
+
 // redisBenchmark runs redis-benchmark with n commands and the given client count and pipeline depth. It returns the commands per
 // second.
 func (j *job) redisBenchmark(n, clients, depth int, args ...string) (float64, error) {
@@ -22,7 +26,7 @@ func (j *job) redisBenchmark(n, clients, depth int, args ...string) (float64, er
 	if err != nil {
 		return 0, err
 	}
-	line := []string{"-h", host, "-p", port, "-n", strconv.Itoa(n), "-c", strconv.Itoa(clients), "-P", strconv.Itoa(depth), "--csv"}
+	line := []string{"-h", host, "-p", port, "-n", strconv.Itoa(n), "-c", strconv.Itoa(clients), "-P", strconv.Itoa(depth), "-r", "2000000000", "--csv"}
 	cmd := exec.Command(j.bench.redisBenchmark, append(line, args...)...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr

@@ -3,10 +3,10 @@
 package main
 
 import (
-	"crypto/rand"
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 func restartCases() []*testCase {
@@ -32,13 +32,7 @@ func restartCases() []*testCase {
 	}}
 }
 
-// incompressible returns a random value of the size of payload. Redis compresses its snapshots, and would have almost nothing to read
-// if all values were equal.
-func incompressible() string {
-	b := make([]byte, len(payload))
-	_, _ = rand.Read(b) // it never fails
-	return string(b)
-}
+func incompressible() string { return payload.Random(payload.SmallBytes) }
 
 // restart returns the time from kill -9 to the server's first reply. It then checks that command replies with want.
 func (j *job) restart(want int, command ...string) ([]float64, error) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 // ruleJob measures delivery rules. Each of its measurements begins with an empty stream.
@@ -84,7 +85,7 @@ func (j ruleJob) fillValues(n, values int) error {
 	}
 	defer c.Close()
 	return c.Pipeline(n, 10_000, func(int) []byte {
-		return load.Command("XADD", j.key, "*", "k", "order."+strconv.Itoa(rand.IntN(values))+".paid", "f", payload)
+		return load.Command("XADD", j.key, "*", "k", "order."+strconv.Itoa(rand.IntN(values))+".paid", "f", payload.Small())
 	})
 }
 
@@ -123,7 +124,7 @@ func (j ruleJob) skip(baseline bool) (float64, error) {
 }
 
 func (j ruleJob) fanOut(depth int, baseline bool) (rate float64, err error) {
-	groups, n := 100, j.appended(100, depth)/4/depth*depth
+	groups, n := 100, j.appended(depth)/4/depth*depth
 	if baseline {
 		groups = 1
 	}
@@ -150,7 +151,7 @@ func (j ruleJob) fanOut(depth int, baseline bool) (rate float64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	return j.redisBenchmark(max(n, depth), 50, depth, "XADD", j.key, "*", "k", "order.0.paid", "f", payload)
+	return j.redisBenchmark(max(n, depth), 50, depth, "XADD", j.key, "*", "k", "order.0.paid", "f", randomEvent)
 }
 
 // quietDelay measures the time from the XADD of a quiet value to its delivery, in ms.
@@ -167,7 +168,7 @@ func (j ruleJob) quietDelay(baseline bool) (float64, error) {
 	delays := make([]float64, j.scaled(2000))
 	for i := 0; i < len(delays) && err == nil; i++ {
 		began := time.Now()
-		id, addErr := c.Do("XADD", j.key, "*", "k", "quiet", "f", payload)
+		id, addErr := c.Do("XADD", j.key, "*", "k", "quiet", "f", payload.Small())
 		r, readErr := c.Do("XREADGROUP", "GROUP", group, "c", "COUNT", "10", "STREAMS", j.key, ">")
 		delays[i], err = time.Since(began).Seconds()*1000, errors.Join(addErr, readErr)
 		if err == nil && !slices.Contains(entryIDs(r), id.Text) {

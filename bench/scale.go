@@ -11,11 +11,14 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	topicspec "github.com/millrace-io/millrace/internal/state/topic"
 )
 
 const (
 	scaleStreams = 1000
+	scaleShards  = 64
 	scaleTopic   = "topic"
 	// scaleKey is the KEY field of the topic.
 	scaleKey = "key"
@@ -59,6 +62,7 @@ var scaleLoads = []scaleLoad{
 	{name: "XADD from a cluster client", clients: 64, depth: 1, commands: 100, connects: toLeaders},
 	{name: "the same in pipelines of 64", clients: 8, depth: 64, commands: 4096, connects: toLeaders},
 	{name: "pipelines to the topic with random KEY values", clients: 8, depth: 64, commands: 4096, to: addToTopicByKey},
+	{name: "the same, each to its shard's leader", clients: 8, depth: 64, commands: 4096, to: addToTopicByKey, connects: toLeaders},
 }
 
 // scaleCases compare nine nodes with three. Each node leads two partitions of three replicas.
@@ -107,7 +111,7 @@ func compareScales(j *job) ([]float64, error) {
 // scaleCosts returns the mean idle CPU use in percent, and for each load the microseconds per command of
 // all nodes and of the busiest one.
 func (s *spread) scaleCosts() ([]float64, error) {
-	_, err := s.do("XQ.TOPIC", scaleTopic, "SHARDS", "64", "KEY", scaleKey)
+	_, err := s.do("XQ.TOPIC", scaleTopic, "SHARDS", strconv.Itoa(scaleShards), "KEY", scaleKey)
 	_, failed := s.do("XGROUP", "CREATE", scaleTopic, "g", "0")
 	if err = errors.Join(err, failed); err != nil {
 		return nil, err
@@ -169,30 +173,34 @@ func (s *spread) runLoad(l scaleLoad) (time.Duration, error) {
 			return readBatches(c, fmt.Sprint("c", i), s.scaled(l.commands))
 		}
 		own := adds[i%len(addrs)]
-		return c.Pipeline(s.scaled(l.commands), l.depth, func(int) []byte { return own[rand.IntN(len(own))] })
+		return c.Pipeline(s.scaled(l.commands), l.depth, func(int) []byte {
+			return load.Command(slices.Concat(own[rand.IntN(len(own))], []string{"f", payload.Small()})...)
+		})
 	})
 }
 
-// addsByNode returns the commands from which the clients of each address choose.
-func (s *spread) addsByNode(addrs []string, l scaleLoad) ([][][]byte, error) {
+// addsByNode returns the beginnings of the commands from which the clients of each address choose.
+func (s *spread) addsByNode(addrs []string, l scaleLoad) ([][][]string, error) {
 	leaders, err := s.leadersOfSlots()
-	adds := make([][][]byte, len(addrs))
+	adds := make([][][]string, len(addrs))
 	for n := range scaleStreams {
-		key, fields := fmt.Sprint("s:", n), []string{"f", payload}
-		if l.to == addToTopicByKey {
-			fields = append(fields, scaleKey, key)
+		key := fmt.Sprint("s:", n)
+		add, slot := []string{"XADD", key, "*"}, keyspace.Slot([]byte(key))
+		switch l.to {
+		case addToTopic:
+			add = []string{"XADD", scaleTopic, "*"}
+		case addToTopicByKey:
+			spec := topicspec.Spec{Shards: scaleShards}
+			add, slot = []string{"XADD", scaleTopic, "*", scaleKey, key}, spec.Slot(spec.ShardOfValue([]byte(key)))
 		}
-		if l.to != addToStreams {
-			key = scaleTopic
-		}
-		leader := leaders[keyspace.Slot([]byte(key))]
+		leader := leaders[slot]
 		for i, addr := range addrs {
 			if l.connects != toLeaders || addr == leader {
-				adds[i] = append(adds[i], load.Command(append([]string{"XADD", key, "*"}, fields...)...))
+				adds[i] = append(adds[i], add)
 			}
 		}
 	}
-	if slices.ContainsFunc(adds, func(own [][]byte) bool { return own == nil }) {
+	if slices.ContainsFunc(adds, func(own [][]string) bool { return own == nil }) {
 		err = errors.Join(err, errors.New("a node leads no partition"))
 	}
 	return adds, err

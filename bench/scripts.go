@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 // unlock releases a lock as lock libraries do: only its holder can.
@@ -112,9 +113,11 @@ func (j *job) latencyDuringScript() ([]float64, error) {
 	// One connection can sustain this rate, even though each XADD waits for a sync and the script occupies a core. At a higher rate
 	// the case would measure the connection's backlog.
 	const rate = 200
+	ping := func() []byte { return load.Command("PING") }
+	add := func() []byte { return load.Command("XADD", added, "*", "f", payload.Small()) }
 	var waits []float64
-	for _, command := range [][]string{{"PING"}, {"XADD", added, "*", "f", payload}} {
-		h, err := j.latencyDuring(load.Command(command...), rate, func(c *load.Conn) error { return spin(c, scripted, rounds) })
+	for _, command := range []func() []byte{ping, add} {
+		h, err := j.latencyDuring(command, rate, func(c *load.Conn) error { return spin(c, scripted, rounds) })
 		if err != nil {
 			return nil, err
 		}

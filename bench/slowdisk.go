@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
@@ -93,7 +94,7 @@ func (b *bench) startOnSlowDisk(k kind, c *testCase) (*server, error) {
 
 func (j *job) readsBesideWrites() ([]float64, error) {
 	const otherKey = "other"
-	if _, err := j.do("SET", otherKey, payload); err != nil {
+	if _, err := j.do("SET", otherKey, payload.Small()); err != nil {
 		return nil, err
 	}
 	conns, err := load.DialMany(j.addr, slowDiskWriters)

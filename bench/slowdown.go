@@ -10,6 +10,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
@@ -64,7 +65,7 @@ const besideRate = 2000
 // baselineP99 returns the p99 latency of XADD in milliseconds, measured for a few seconds with no other load.
 func (j *job) baselineP99() (float64, error) {
 	enough := int64(besideRate * j.scaledDuration(3*time.Second).Seconds())
-	h, err := j.latency(j.add(), besideRate, func(h *hdrhistogram.Histogram) bool { return h.TotalCount() <= enough })
+	h, err := j.latency(j.add, besideRate, func(h *hdrhistogram.Histogram) bool { return h.TotalCount() <= enough })
 	if err != nil {
 		return 0, err
 	}
@@ -73,18 +74,18 @@ func (j *job) baselineP99() (float64, error) {
 
 // p99During returns the p99 latency of XADD in milliseconds while work runs.
 func (j *job) p99During(work func(*load.Conn) error) (float64, error) {
-	h, err := j.latencyDuring(j.add(), besideRate, work)
+	h, err := j.latencyDuring(j.add, besideRate, work)
 	if err != nil {
 		return 0, err
 	}
 	return milliseconds(h, 99), nil
 }
 
-// add returns the XADD command whose latency is measured.
-func (j *job) add() []byte { return load.Command("XADD", j.key, "*", "f", payload) }
+// add returns an XADD of a small value to the stream of the round.
+func (j *job) add() []byte { return load.Command("XADD", j.key, "*", "f", payload.Small()) }
 
 // latencyDuring records the latency of a command, sent at a fixed rate, while work runs.
-func (j *job) latencyDuring(command []byte, rate float64, work func(*load.Conn) error) (*hdrhistogram.Histogram, error) {
+func (j *job) latencyDuring(command func() []byte, rate float64, work func(*load.Conn) error) (*hdrhistogram.Histogram, error) {
 	c, err := load.Dial(j.addr)
 	if err != nil {
 		return nil, err
@@ -111,7 +112,7 @@ func (j *job) latencyDuring(command []byte, rate float64, work func(*load.Conn) 
 
 // latency sends a command at a fixed rate on one connection while keepGoing returns true. Each latency is measured from the scheduled
 // send time.
-func (j *job) latency(command []byte, rate float64, keepGoing func(*hdrhistogram.Histogram) bool) (*hdrhistogram.Histogram, error) {
+func (j *job) latency(command func() []byte, rate float64, keepGoing func(*hdrhistogram.Histogram) bool) (*hdrhistogram.Histogram, error) {
 	c, err := load.Dial(j.addr)
 	if err != nil {
 		return nil, err
@@ -122,7 +123,7 @@ func (j *job) latency(command []byte, rate float64, keepGoing func(*hdrhistogram
 	for keepGoing(h) {
 		// Call keepGoing every 100 ms.
 		err := loadgen.OpenLoop(int(rate/10), rate, func(_ int, due time.Time) error {
-			if _, err := c.Call(command); err != nil {
+			if _, err := c.Call(command()); err != nil {
 				return err
 			}
 			return h.RecordValue(max(1, int64(time.Since(due)/time.Microsecond)))

@@ -10,6 +10,7 @@ import (
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
@@ -69,8 +70,7 @@ func (s *spread) costs() ([]float64, error) {
 		}
 		used, err := s.maxCPUTime(func() error {
 			_, err := load.Each(conns, func(i int, c *load.Conn) error {
-				add := load.Command("XADD", keys[i], "*", "f", payload)
-				return c.Pipeline(s.scaled(20_000), depth, func(int) []byte { return add })
+				return c.Pipeline(s.scaled(20_000), depth, func(int) []byte { return load.Command("XADD", keys[i], "*", "f", payload.Small()) })
 			})
 			return err
 		})
@@ -92,7 +92,7 @@ const spreadRate = 50
 
 // baselineLatency returns the latencies of the job's XADD with no other load.
 func (j *job) baselineLatency() (*hdrhistogram.Histogram, error) {
-	return j.latencyDuring(j.add(), spreadRate, func(*load.Conn) error {
+	return j.latencyDuring(j.add, spreadRate, func(*load.Conn) error {
 		time.Sleep(j.scaledDuration(10 * time.Second))
 		return nil
 	})
@@ -115,7 +115,7 @@ func (s *spread) during(work func() error) (p99, quiet, took float64, err error)
 	}
 	before, err := s.baselineLatency()
 	began := time.Now()
-	h, failed := s.latencyDuring(s.add(), spreadRate, func(*load.Conn) error { return work() })
+	h, failed := s.latencyDuring(s.add, spreadRate, func(*load.Conn) error { return work() })
 	if err = errors.Join(err, failed); err != nil {
 		return 0, 0, 0, err
 	}
@@ -131,7 +131,7 @@ func (j *job) snapshotNow() error {
 
 func (s *spread) split() ([]float64, error) {
 	n := s.scaled(1_000_000)
-	if err := s.fillBy("SET k# "+strings.Repeat("v", 1000), n); err != nil {
+	if err := s.fillBy("SET k# "+strings.Repeat("VALUE", 1000/payload.SmallBytes), n); err != nil {
 		return nil, err
 	}
 	p99, quiet, took, err := s.during(func() error { return s.runOperation("SPLIT", "1") })

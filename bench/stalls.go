@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 // stallCases measure the maximum latency of a client that reads another key while one large command runs.
@@ -41,8 +41,8 @@ func stallCases() []*testCase {
 			return deleteConsumer, errors.Join(j.leavePending(), j.doOwn("XQ.SET", longStream, "GROUP", group, "ACKWAIT", "600000"))
 		}),
 		holdUp("append", "the first APPEND to a value of 100 MB", 1, func(j *job) ([]string, error) {
-			_, err := j.do("SET", j.key, strings.Repeat("x", j.scaled(100<<20)))
-			return []string{"APPEND", j.key, payload}, err
+			_, err := j.do("SET", j.key, payload.Random(j.scaled(100<<20)))
+			return []string{"APPEND", j.key, payload.Small()}, err
 		}),
 		holdUp("zremrange", "a ZREMRANGEBYRANK of 1M members out of 1.2M", 200, func(j *job) ([]string, error) {
 			return []string{"ZREMRANGEBYRANK", j.key, "0", strconv.Itoa(j.scaled(1_000_000) - 1)}, j.fillBy("ZADD KEY # #", j.scaled(1_200_000))

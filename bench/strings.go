@@ -16,7 +16,7 @@ func stringCases() []*testCase {
 			metrics: []metric{{unit: "commands/s", goal: goal}},
 			setup:   func(j *job) error { return j.fillBy("SET x 0123456789", 1) },
 			measure: func(j *job) ([]float64, error) {
-				rate, err := j.redisBenchmark(j.appended(100, depth), 50, depth, args...)
+				rate, err := j.redisBenchmark(j.appended(depth), 50, depth, args...)
 				return []float64{rate}, err
 			},
 		}
@@ -31,6 +31,6 @@ func stringCases() []*testCase {
 	add("INCR", "INCR of one key", 16, 1.3, "INCR", "n")
 	many := add("GET-many", "GET of 100,000 keys with 100 B", 16, 1.1, "-r", "100000", "GET", "key:__rand_int__")
 	many.peers = append(many.peers, bare)
-	many.setup = func(j *job) error { return j.fillBy("SET key:# "+payload, j.scaled(100_000)) }
+	many.setup = func(j *job) error { return j.fillBy("SET key:# VALUE", j.scaled(100_000)) }
 	return all
 }

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const (
@@ -85,15 +85,7 @@ func tiered(measure func(tieredJob) ([]float64, error)) func(*job) ([]float64, e
 	return func(j *job) ([]float64, error) { return measure(tieredJob{j}) }
 }
 
-func randomValue() string { return randomText(randomBytes) }
-
-func randomText(size int) string {
-	b := make([]byte, 0, size+8)
-	for len(b) < size {
-		b = binary.LittleEndian.AppendUint64(b, rand.Uint64())
-	}
-	return string(b[:size])
-}
+func randomValue() string { return payload.Random(randomBytes) }
 
 // onFifty runs work on 50 connections, and returns the elapsed seconds.
 func (j tieredJob) onFifty(work func(i int, c *load.Conn) error) (float64, error) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -69,7 +70,7 @@ func (j tieredJob) addRandom(size, copies int) (float64, error) {
 	took, err := j.onFifty(func(_ int, c *load.Conn) error {
 		return c.Pipeline(each, 16, func(int) []byte {
 			owed.Add(int64(size * copies))
-			return load.Command("XADD", j.key, "*", "f", randomText(size))
+			return load.Command("XADD", j.key, "*", "f", payload.Random(size))
 		})
 	})
 	stop()
@@ -82,7 +83,7 @@ func writeOwed(ctx context.Context, path string, owed *atomic.Int64) error {
 	if err != nil {
 		return err
 	}
-	step := []byte(randomText(4 << 20))
+	step := []byte(payload.Random(4 << 20))
 	for size := int64(0); err == nil && ctx.Err() == nil; {
 		if owed.Load() < size+int64(len(step)) {
 			time.Sleep(5 * time.Millisecond)

@@ -35,7 +35,7 @@ func tlsCases() (all []*testCase) {
 				rates := make([]float64, len(options))
 				for i := range options {
 					which := (i + j.round) % len(options)
-					rate, err := j.xadd(100, 50, depth, options[which]...)
+					rate, err := j.xadd(50, depth, options[which]...)
 					if err := errors.Join(err, j.deleteKey(j.key)); err != nil {
 						return nil, err
 					}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const manyShards = 256
@@ -149,7 +150,7 @@ func (j topicCost) perEntry(received chan struct{}) (float64, error) {
 	n := min(j.scaled(500), 500)
 	ms, err := j.cpuMs(func() error {
 		for i := range n {
-			if _, err := j.do("XADD", j.key, "*", "k", strconv.Itoa(i), "f", payload); err != nil {
+			if _, err := j.do("XADD", j.key, "*", "k", strconv.Itoa(i), "f", payload.Small()); err != nil {
 				return err
 			}
 			for range cap(received) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 )
 
@@ -135,13 +136,13 @@ func addOrders(addrs []string, n, depth int, keyOf func(customer int) string) (f
 		return 0, err
 	}
 	defer load.CloseAll(conns)
-	adds := make([][]byte, topicCustomers)
-	for i := range adds {
-		adds[i] = load.Command("XADD", keyOf(i), "*", "k", strconv.Itoa(i), "f", payload)
+	add := func(int) []byte {
+		i := rand.IntN(topicCustomers)
+		return load.Command("XADD", keyOf(i), "*", "k", strconv.Itoa(i), "f", payload.Small())
 	}
 	each := max(n/len(conns), 1)
 	took, err := load.Each(conns, func(_ int, c *load.Conn) error {
-		return c.Pipeline(each, depth, func(int) []byte { return adds[rand.IntN(len(adds))] })
+		return c.Pipeline(each, depth, add)
 	})
 	return float64(each*len(conns)) / took.Seconds(), err
 }
@@ -170,7 +171,7 @@ func (j topicJob) wake(grouped bool) (float64, error) {
 		err = errors.Join(reader.Send(read), reader.Flush())
 		time.Sleep(5 * time.Millisecond) // until the reader is blocked
 		began := time.Now()
-		err = errors.Join(err, writer.Send(load.Command("XADD", j.key, "*", "k", strconv.Itoa(i), "f", payload)), writer.Flush())
+		err = errors.Join(err, writer.Send(load.Command("XADD", j.key, "*", "k", strconv.Itoa(i), "f", payload.Small())), writer.Flush())
 		got, readErr := reader.Receive()
 		delays[i] = time.Since(began).Seconds() * 1000
 		added, addErr := writer.Receive()

@@ -28,17 +28,17 @@ func waiterCases() []*testCase {
 				return j.deliver(j.scaled(waiters), j.scaled(40_000))
 			},
 		},
-		besideWorkers("maxlen", readJobs, "XADD @ MAXLEN ~ 1000 * f #"),
-		besideWorkers("id", readJobs, "XADD @ MAXLEN ~ 1000 1-* f #"),
-		besideWorkers("multi", readJobs, "MULTI; XADD @ * f #; INCR @n; EXEC"),
-		besideWorkers("list", "BLMPOP 0 1 @l LEFT COUNT 1000", "MULTI; RPUSH @l #; INCR @n; EXEC"),
-		besideWorkers("script", "BZPOPMIN @z 0", "EVAL redis.call('incr',KEYS[2]);redis.call('zadd',KEYS[1],0,'marker') 2 @z @n"),
+		besideWorkers("maxlen", readJobs, "XADD KEY MAXLEN ~ 1000 * f VALUE"),
+		besideWorkers("id", readJobs, "XADD KEY MAXLEN ~ 1000 1-* f VALUE"),
+		besideWorkers("multi", readJobs, "MULTI; XADD KEY * f VALUE; INCR KEYn; EXEC"),
+		besideWorkers("list", "BLMPOP 0 1 KEYl LEFT COUNT 1000", "MULTI; RPUSH KEYl VALUE; INCR KEYn; EXEC"),
+		besideWorkers("script", "BZPOPMIN KEYz 0", "EVAL redis.call('incr',KEYS[2]);redis.call('zadd',KEYS[1],0,'marker') 2 KEYz KEYn"),
 	}
 }
 
-const readJobs = "XREADGROUP GROUP " + group + " w COUNT 1000 BLOCK 0 NOACK STREAMS @ >"
+const readJobs = "XREADGROUP GROUP " + group + " w COUNT 1000 BLOCK 0 NOACK STREAMS KEY >"
 
-// besideWorkers measures producers whose key always has blocked workers. In the commands, @ is the key and # a payload.
+// besideWorkers measures producers whose key always has blocked workers. The commands are forms.
 func besideWorkers(name, worker, unit string) *testCase {
 	const producers, workers, depth = 16, 64, 16
 	return &testCase{
@@ -46,12 +46,9 @@ func besideWorkers(name, worker, unit string) *testCase {
 		mode: always, peers: []kind{redis},
 		metrics: []metric{{unit: "units/s"}},
 		measure: func(j *job) ([]float64, error) {
-			encode := func(line string) []byte {
-				return load.Command(strings.Fields(strings.NewReplacer("@", j.key, "#", payload).Replace(line))...)
-			}
-			var commands [][]byte
+			var commands []form
 			for line := range strings.SplitSeq(unit, "; ") {
-				commands = append(commands, encode(line))
+				commands = append(commands, j.formOf(line))
 			}
 			if _, err := j.do("XGROUP", "CREATE", j.key, group, "0", "MKSTREAM"); err != nil {
 				return nil, err
@@ -63,7 +60,7 @@ func besideWorkers(name, worker, unit string) *testCase {
 			var working sync.WaitGroup
 			defer working.Wait()
 			defer load.CloseAll(conns) // ends the workers
-			read := encode(worker)
+			read := j.formOf(worker)
 			for _, c := range conns[producers:] {
 				working.Go(func() { _ = c.Pipeline(math.MaxInt, 1, func(int) []byte { return read }) })
 			}
@@ -72,7 +69,7 @@ func besideWorkers(name, worker, unit string) *testCase {
 			}
 			each := j.scaled(8000)
 			took, err := load.Each(conns[:producers], func(_ int, c *load.Conn) error {
-				return c.Pipeline(each*len(commands), depth*len(commands), func(i int) []byte { return commands[i%len(commands)] })
+				return c.Pipeline(each*len(commands), depth*len(commands), func(i int) []byte { return commands[i%len(commands)].command(i) })
 			})
 			return []float64{float64(each*producers) / took.Seconds()}, err
 		},
@@ -137,8 +134,7 @@ func (j *job) produce(entries int) error {
 		return err
 	}
 	defer c.Close()
-	add := load.Command("XADD", j.key, "*", "f", payload)
-	return c.Pipeline(entries, 64, func(int) []byte { return add })
+	return c.Pipeline(entries, 64, func(int) []byte { return j.add() })
 }
 
 // waitRepeatedly blocks in XREADGROUP, counts the entries that it gets, and blocks again, until

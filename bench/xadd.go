@@ -4,7 +4,6 @@ package main
 
 import (
 	"fmt"
-	"strings"
 )
 
 // xaddCases append entries of one field with redis-benchmark.
@@ -19,7 +18,7 @@ func xaddCases() []*testCase {
 		all = append(all, &testCase{
 			name: name, title: title, mode: mode, peers: []kind{redis},
 			metrics: []metric{{unit: "entries/s", goal: goal}},
-			measure: func(j *job) ([]float64, error) { return j.xadd(100, clients, depth) },
+			measure: func(j *job) ([]float64, error) { return j.xadd(clients, depth) },
 		})
 	}
 	add(always, 50, 1, 1.0)
@@ -32,8 +31,7 @@ func xaddCases() []*testCase {
 	add(never, 50, 1, 1.2)
 	add(never, 50, 16, 1.2)
 	add(never, 50, 128, 1.2)
-	all = append(all, unsyncedCase(1, 0.9), unsyncedCase(16, 1.1), manyStreamsCase())
-	return append(all, largeEntryCase(1<<10, 1.5), largeEntryCase(4<<10, 1.5), largeEntryCase(16<<10, 1.6))
+	return append(all, unsyncedCase(1, 0.9), unsyncedCase(16, 1.1), manyStreamsCase())
 }
 
 // unsyncedCase compares synced XADD with Redis as most people run it.
@@ -43,7 +41,7 @@ func unsyncedCase(depth int, goal float64) *testCase {
 		title: fmt.Sprintf("XADD of 100 B, 50 connections, depth %d, fsync always, beside Redis without persistence", depth),
 		mode:  always, peers: []kind{redisInMemory, bare},
 		metrics: []metric{{unit: "entries/s", goal: goal}},
-		measure: func(j *job) ([]float64, error) { return j.xadd(100, 50, depth) },
+		measure: func(j *job) ([]float64, error) { return j.xadd(50, depth) },
 	}
 }
 
@@ -56,38 +54,17 @@ func manyStreamsCase() *testCase {
 	}
 }
 
-// largeEntryCase measures the payload throughput of XADD, and that of the disk in the same round.
-func largeEntryCase(size int, goal float64) *testCase {
-	return &testCase{
-		name: fmt.Sprintf("xadd/always/16/%dB", size), title: fmt.Sprintf("XADD of %d B, 50 connections, depth 16, fsync always", size),
-		mode: always, peers: []kind{redis}, fresh: true,
-		metrics: []metric{{unit: "MB/s", goal: goal}, {name: "disk limit", unit: "MB/s"}},
-		measure: func(j *job) ([]float64, error) {
-			limit, err := diskLimit(j.bench.dir, j.scaled(256))
-			if err != nil {
-				return nil, err
-			}
-			rate, err := j.xadd(size, 50, 16)
-			if err != nil {
-				return nil, err
-			}
-			return []float64{rate[0] * float64(size) / 1e6, limit}, nil
-		},
-	}
-}
-
 // appended returns the number of entries per round, chosen so that a round takes a few seconds.
-func (j *job) appended(size, depth int) int {
+func (j *job) appended(depth int) int {
 	n := map[int]int{1: 150_000, 16: 800_000, 128: 1_600_000}[depth]
-	n = min(n, 400<<20/size)
 	n = max(j.scaled(n)/depth, 1) * depth // redis-benchmark sends whole pipelines
 	return n
 }
 
 // xadd appends entries with redis-benchmark, passing it the extra options.
-func (j *job) xadd(size, clients, depth int, options ...string) ([]float64, error) {
-	n := j.appended(size, depth)
-	rate, err := j.redisBenchmark(n, clients, depth, append(options, "XADD", j.key, "*", "f", strings.Repeat("x", size))...)
+func (j *job) xadd(clients, depth int, options ...string) ([]float64, error) {
+	n := j.appended(depth)
+	rate, err := j.redisBenchmark(n, clients, depth, append(options, "XADD", j.key, "*", "f", randomEvent)...)
 	if err != nil {
 		return nil, err
 	}

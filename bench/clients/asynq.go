@@ -11,6 +11,7 @@ import (
 	"github.com/hibiken/asynq"
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/bench/workload"
 )
 
@@ -19,7 +20,7 @@ func (w *program) asynq(ctx context.Context) (int, error) {
 	client := asynq.NewClient(options)
 	defer client.Close()
 	jobs, err := w.Call(func(int, string) error {
-		_, err := client.EnqueueContext(ctx, asynq.NewTask("job", []byte(workload.Payload)))
+		_, err := client.EnqueueContext(ctx, asynq.NewTask("job", []byte(payload.Small())))
 		return err
 	})
 	if err != nil {

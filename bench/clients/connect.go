@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/bench/workload"
 )
 
@@ -22,7 +23,7 @@ func (w *program) connect(ctx context.Context) (int, error) {
 			return err
 		}
 		defer conn.Close()
-		if _, err := fmt.Fprintf(conn, commands, len(workload.Payload), workload.Payload, len(id), id); err != nil {
+		if _, err := fmt.Fprintf(conn, commands, payload.SmallBytes, payload.Small(), len(id), id); err != nil {
 			return err
 		}
 		replies := bufio.NewReader(conn)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/bench/workload"
 )
 
@@ -44,7 +45,7 @@ func (w *program) goRedisWatch(ctx context.Context) (int, error) {
 
 // execUnit adds the commands of a unit to a pipeline, and runs the pipeline.
 func execUnit(ctx context.Context, pipe redis.Pipeliner, id string) error {
-	pipe.XAdd(ctx, &redis.XAddArgs{Stream: "stream", Values: []string{"f", workload.Payload}})
+	pipe.XAdd(ctx, &redis.XAddArgs{Stream: "stream", Values: []string{"f", payload.Small()}})
 	pipe.HSet(ctx, "hash", id, "done")
 	_, err := pipe.Exec(ctx)
 	return err

@@ -8,7 +8,9 @@ const port = Number(process.env.BENCH_PORT)
 const callers = Number(process.env.BENCH_CALLERS)
 const maxUnits = Number(process.env.BENCH_UNITS)
 const maxTime = Number(process.env.BENCH_MILLISECONDS)
-const payload = 'x'.repeat(100)
+
+// payload returns a JSON event of about 100 bytes.
+const payload = () => `{"id":"${crypto.randomUUID()}","type":"order.paid","time":"${new Date().toISOString()}","v":3}`
 
 // call runs units on all callers, and returns how many it ran. Each unit has a unique ID.
 async function call (unit) {
@@ -26,7 +28,7 @@ async function call (unit) {
 function ioredis (begin) {
   const client = new Redis({ host, port })
   return call(async id => {
-    const replies = await client[begin]().xadd('stream', '*', 'f', payload).hset('hash', id, 'done').exec()
+    const replies = await client[begin]().xadd('stream', '*', 'f', payload()).hset('hash', id, 'done').exec()
     for (const [error] of replies) {
       if (error) throw error
     }
@@ -35,13 +37,13 @@ function ioredis (begin) {
 
 async function nodeRedis (end) {
   const client = await createClient({ socket: { host, port } }).connect()
-  return call(id => client.multi().xAdd('stream', '*', { f: payload }).hSet('hash', id, 'done')[end]())
+  return call(id => client.multi().xAdd('stream', '*', { f: payload() }).hSet('hash', id, 'done')[end]())
 }
 
 async function bullMQ () {
   const connection = { host, port }
   const queue = new Queue('jobs', { connection })
-  const jobs = await call(() => queue.add('job', { payload }))
+  const jobs = await call(() => queue.add('job', { payload: payload() }))
   const worker = new Worker('jobs', async () => {}, { connection, concurrency: callers })
   let completed = 0
   await new Promise((resolve, reject) => {

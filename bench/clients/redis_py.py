@@ -6,8 +6,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 import redis
 
-PAYLOAD: str = "x" * 100
-
 
 def call(client: redis.Redis, ids: range, deadline: float) -> int:
     """Runs a transaction for each ID until the deadline, and returns how many it ran."""
@@ -16,7 +14,7 @@ def call(client: redis.Redis, ids: range, deadline: float) -> int:
         if time.monotonic() >= deadline:
             break
         pipeline = client.pipeline()
-        pipeline.xadd("stream", {"f": PAYLOAD})
+        pipeline.xadd("stream", {"f": os.urandom(100)})
         pipeline.hset("hash", str(unit), "done")
         pipeline.execute()
         units += 1

@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/rueidis"
 
+	"github.com/millrace-io/millrace/bench/payload"
 	"github.com/millrace-io/millrace/bench/workload"
 )
 
@@ -30,7 +31,7 @@ func (w *program) doMulti(ctx context.Context, unit func(c rueidis.Client, add, 
 	}
 	defer client.Close()
 	return w.Call(func(_ int, id string) error {
-		add := client.B().Xadd().Key("stream").Id("*").FieldValue().FieldValue("f", workload.Payload).Build()
+		add := client.B().Xadd().Key("stream").Id("*").FieldValue().FieldValue("f", payload.Small()).Build()
 		set := client.B().Hset().Key("hash").FieldValue().FieldValue(id, "done").Build()
 		for _, reply := range client.DoMulti(ctx, unit(client, add, set)...) {
 			if err := reply.Error(); err != nil {

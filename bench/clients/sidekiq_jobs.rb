@@ -2,7 +2,6 @@
 require 'sidekiq'
 
 CALLERS = Integer(ENV.fetch('BENCH_CALLERS'))
-PAYLOAD = 'x' * 100
 HANDLED = Queue.new
 
 Redis.silence_deprecations = true if defined?(Redis) && Redis.respond_to?(:silence_deprecations=)
@@ -29,7 +28,7 @@ def add_jobs
   max_jobs = Integer(ENV.fetch('BENCH_UNITS'))
   threads = Array.new(CALLERS) do |first|
     Thread.new do
-      (first...max_jobs).step(CALLERS).count { now < deadline && EmptyJob.perform_async(PAYLOAD) }
+      (first...max_jobs).step(CALLERS).count { now < deadline && EmptyJob.perform_async(Random.bytes(50).unpack1('H*')) }
     end
   end
   threads.sum(&:value)

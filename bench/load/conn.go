@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"strconv"
 )
@@ -51,7 +52,13 @@ func CloseAll(conns []*Conn) {
 
 // Command encodes a command in RESP.
 func Command(args ...string) []byte {
-	b := append([]byte{'*'}, strconv.Itoa(len(args))...)
+	const framing = 16
+	size := framing
+	for _, a := range args {
+		size += framing + len(a)
+	}
+
+	b := strconv.AppendInt(append(make([]byte, 0, size), '*'), int64(len(args)), 10)
 	b = append(b, '\r', '\n')
 	for _, a := range args {
 		b = append(b, '$')
@@ -105,7 +112,24 @@ var errReply = errors.New("not a reply")
 // Receive reads the next reply. An error reply is returned as a ServerError.
 func (c *Conn) Receive() (Reply, error) { return readReply(c.r) }
 
-func readReply(r *bufio.Reader) (Reply, error) {
+// Skim is like Do for a reply with large values. It omits the text of bulk strings that are longer
+// than an entry's ID, so that the client's CPU time does not limit the server.
+func (c *Conn) Skim(args ...string) (Reply, error) {
+	const bufferBytes, longestID = 256 << 10, 41
+	if c.r.Size() < bufferBytes && c.r.Buffered() == 0 {
+		c.r = bufio.NewReaderSize(c.Conn, bufferBytes)
+	}
+
+	if _, err := c.Write(Command(args...)); err != nil {
+		return Reply{}, err
+	}
+	return readUpTo(c.r, longestID)
+}
+
+func readReply(r *bufio.Reader) (Reply, error) { return readUpTo(r, math.MaxInt64) }
+
+// readUpTo reads a reply, and discards the bulk strings with more than limit bytes.
+func readUpTo(r *bufio.Reader, limit int64) (Reply, error) {
 	line, err := r.ReadSlice('\n')
 	if err != nil {
 		return Reply{}, err
@@ -127,6 +151,9 @@ func readReply(r *bufio.Reader) (Reply, error) {
 	switch {
 	case kind == ':':
 		return Reply{Kind: kind, Int: n}, nil
+	case kind == '$' && n > limit:
+		_, err := r.Discard(int(n) + 2)
+		return Reply{Kind: kind}, err
 	case kind == '$' && n >= 0:
 		b := make([]byte, n+2)
 		if _, err := io.ReadFull(r, b); err != nil {
@@ -134,17 +161,17 @@ func readReply(r *bufio.Reader) (Reply, error) {
 		}
 		return Reply{Kind: kind, Text: string(b[:n])}, nil
 	case kind == '*' && n >= 0:
-		return readArray(r, n)
+		return readArray(r, n, limit)
 	case kind == '$' || kind == '*':
 		return Reply{Kind: kind, Null: true}, nil
 	}
 	return Reply{}, fmt.Errorf("%w: it begins with %q", errReply, kind)
 }
 
-func readArray(r *bufio.Reader, n int64) (Reply, error) {
+func readArray(r *bufio.Reader, n, limit int64) (Reply, error) {
 	a := Reply{Kind: '*', Elems: make([]Reply, 0, min(n, 1024))}
 	for range n {
-		e, err := readReply(r)
+		e, err := readUpTo(r, limit)
 		if err != nil {
 			return Reply{}, err
 		}

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"net"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/loadgen"
@@ -29,6 +30,26 @@ func (c *Conn) Pipeline(n, depth int, next func(i int) []byte) error {
 			}
 		}
 		sent += batch
+	}
+	return nil
+}
+
+// PipelineLarge is like Pipeline, but sends each pipeline with one system call, and copies no command.
+func (c *Conn) PipelineLarge(n, depth int, next func() []byte) error {
+	for ; n > 0; n -= depth {
+		pipeline := make(net.Buffers, min(depth, n))
+		for i := range pipeline {
+			pipeline[i] = next()
+		}
+		if _, err := pipeline.WriteTo(c.Conn); err != nil {
+			return err
+		}
+
+		for range min(depth, n) {
+			if err := skipReply(c.r); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

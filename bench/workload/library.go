@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/millrace-io/millrace/bench/payload"
 )
 
 const (
@@ -56,7 +58,7 @@ func (w *Workload) OfLibrary(queue string, open func(addr, queue string) (Librar
 }
 
 func (w *Workload) addJobs(ctx context.Context, l Library) (int, error) {
-	jobs, err := w.Call(func(int, string) error { return l.Add(ctx, Task{Text: Payload}) })
+	jobs, err := w.Call(func(int, string) error { return l.Add(ctx, Task{Text: payload.Small()}) })
 	if err != nil {
 		return 0, err
 	}
@@ -69,7 +71,7 @@ func (w *Workload) addJobs(ctx context.Context, l Library) (int, error) {
 func (w *Workload) drain(ctx context.Context, l Library, failures bool) (int, error) {
 	w.maxTime = time.Hour // the backlog always has maxUnits jobs
 	backlog, err := w.Call(func(_ int, id string) error {
-		return l.Add(ctx, Task{Text: Payload, Fail: failures && strings.HasSuffix(id, "0")})
+		return l.Add(ctx, Task{Text: payload.Small(), Fail: failures && strings.HasSuffix(id, "0")})
 	})
 	if err != nil {
 		return 0, err

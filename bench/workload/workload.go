@@ -8,16 +8,12 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 )
-
-// Payload is the value of an entry or a job.
-var Payload = strings.Repeat("x", 100)
 
 // Func runs a workload, and returns the number of completed units.
 type Func func(context.Context) (int, error)
