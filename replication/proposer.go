@@ -336,8 +336,8 @@ func (p *proposer) nextSize() int64 {
 	return n
 }
 
-// refill dequeues the retries of blocked requests. It dequeues all submitted requests too, once the previous ones are consumed or their
-// deferred entry is due.
+// refill dequeues internal commands and the retries of blocked requests. It dequeues all submitted requests too, once the previous
+// ones are consumed or their deferred entry is due.
 func (p *proposer) refill() {
 	var more, woken, internal []*Request
 	settled := p.holds.settled.Load()
@@ -351,7 +351,8 @@ func (p *proposer) refill() {
 		p.reqs = append(slices.Delete(p.reqs, 0, p.first), more...)
 		p.first, p.skipped, p.deferred = 0, false, false
 	default:
-		woken, p.skipped = p.queue.takeWoken(), true
+		woken, internal = p.queue.takeUrgent()
+		p.skipped = true
 	}
 	woken = p.waits.allowed(woken)
 	p.woken = append(p.woken, woken...)

@@ -126,12 +126,14 @@ func (q *queue) drain(reqs []*Request) (taken, woken, internal []*Request) {
 	return taken, woken, internal
 }
 
-// takeWoken is like drain, for the retries alone.
-func (q *queue) takeWoken() (woken []*Request) {
+// takeUrgent is like drain, without the requests of clients. An internal command must not wait for those:
+// one that moves entries to disk frees less memory than a full queue adds.
+func (q *queue) takeUrgent() (woken, internal []*Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	woken, q.woken = q.woken, nil
-	return woken
+	internal, q.internal = q.internal, nil
+	return woken, internal
 }
 
 // done subtracts n bytes from the backlog, for requests that were answered or are in flight.

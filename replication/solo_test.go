@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 	"sync"
 	"testing"
 
@@ -146,6 +147,36 @@ func TestPartitionsOfSoloShareAnAppend(t *testing.T) {
 	}
 	if got := fmt.Sprint(q.sizes); got != "[4 4 4]" {
 		t.Errorf("appends had %s entries, want [4 4 4]", got)
+	}
+}
+
+// The command that moves entries to disk is internal. If it waited for a backlog that is larger than what
+// it frees, memory would grow for as long as the clients write.
+func TestInternalCommandDoesNotWaitForTheBacklog(t *testing.T) {
+	q := newQuartet(t)
+	h := q.partitions[0]
+	var backlog int64
+	internal, done := h.request(replication.Internal, "CALL")
+	h.lists.call = func() {
+		h.lists.call = func() { backlog = h.Backlog() }
+		h.SubmitInternal(internal)
+	}
+
+	first, _ := h.request(replication.Change, "CALL")
+	reqs := []*replication.Request{first}
+	for range 8 {
+		r, _ := h.request(replication.Change, "PUSH", "l", strings.Repeat("v", replication.MaxEntryBytes*2/3))
+		reqs = append(reqs, r)
+	}
+	h.Queue(reqs)
+	for h.Backlog() > 0 {
+		q.solo.Help()
+	}
+	q.solo.Help()
+
+	done.want(t, "+OK\r\n")
+	if backlog < 3*replication.MaxEntryBytes {
+		t.Errorf("the command ran before only %d bytes of requests", backlog)
 	}
 }
 
