@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -35,6 +36,7 @@ type Store struct {
 	dir      string
 	readOnly bool
 	open     openFiles
+	prepared atomic.Bool // the directory is durable
 
 	changing sync.Mutex  // held while files are removed
 	copying  syncx.Mutex // held while live packs are copied to a new file
@@ -181,6 +183,19 @@ func (s *Store) prepare() error {
 		return err
 	}
 	return s.fs.SyncDir(s.dir)
+}
+
+// ensureDirectory is like prepare, but skips the syncs if an earlier call has made them, and no other
+// program has removed the directory since.
+func (s *Store) ensureDirectory() error {
+	if _, err := s.fs.Stat(s.dir); err == nil && s.prepared.Load() {
+		return nil
+	}
+
+	s.prepared.Store(false)
+	err := s.prepare()
+	s.prepared.Store(err == nil)
+	return err
 }
 
 // Find returns the record of a pack that has a file, or nil.

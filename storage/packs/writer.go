@@ -43,7 +43,7 @@ func (s *Store) Create(pace Pace) (*Writer, error) {
 	s.last++
 	w := &Writer{store: s, pace: pace, number: s.last, path: s.path(s.last, tempSuffix)}
 	s.mu.Unlock()
-	if err := s.prepare(); err != nil { // every time, because another program may have removed the directory
+	if err := s.ensureDirectory(); err != nil {
 		return nil, fmt.Errorf("create pack file: %w", err)
 	}
 	f, err := s.fs.OpenFile(w.path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -109,12 +109,8 @@ func (w *Writer) publish() (*file, error) {
 	}
 	s := w.store
 	f := &file{fs: s.fs, open: &s.open, path: s.path(w.number, fileSuffix), number: w.number, size: w.out.Size()}
-	// Read the file back, because it will be the only copy. The writes bypassed the page cache, so this reads from the disk.
-	var verifyErr error
-	back := reader{from: vfs.Once(w.out.File), path: w.path, number: f.number, size: f.size}
-	back.verify(false, func(err error, _ *row) { verifyErr = err })
-	if verifyErr != nil {
-		return nil, fmt.Errorf("pack file failed verification after it was written: %w", verifyErr)
+	if err := readBack(w.out.File, w.path, f.number, f.size); err != nil {
+		return nil, fmt.Errorf("pack file failed verification after it was written: %w", err)
 	}
 	if err := s.fs.Rename(w.path, f.path); err != nil {
 		return nil, err

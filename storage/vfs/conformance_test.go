@@ -131,7 +131,7 @@ var conformance = []struct {
 	{"read past the end", func(t *testing.T, fsys vfs.FS, dir string) {
 		f := create(t, fsys, filepath.Join(dir, "a"))
 		must.OK(t, second(f.WriteAt([]byte("abc"), 0)))
-		for _, r := range []io.ReaderAt{f, vfs.Once(f)} {
+		for _, r := range []io.ReaderAt{f, vfs.Once(f), vfs.Direct(f)} {
 			b := make([]byte, 5)
 			n, err := r.ReadAt(b, 1)
 			if n != 2 || err != io.EOF || string(b[:n]) != "bc" {
@@ -156,6 +156,10 @@ var conformance = []struct {
 			if err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%d bytes, %v; want the %d that were written", len(got), err, len(want))
 			}
+		}
+		got := make([]byte, len(want)) // page-aligned
+		if _, err := vfs.Direct(f).ReadAt(got, 0); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("a direct read returns other bytes than were written, or %v", err)
 		}
 		must.OK(t, f.Close())
 		_, err := vfs.Once(f).ReadAt(want, 0)

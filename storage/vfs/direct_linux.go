@@ -27,7 +27,7 @@ func (d *direct) open(o *osFile) {
 	d.once.Do(func() {
 		// Reopen by descriptor, because the file may have been renamed.
 		_ = o.retry(func(fd int) error {
-			f, err := os.OpenFile("/proc/self/fd/"+strconv.Itoa(fd), os.O_WRONLY|unix.O_DIRECT|unix.O_DSYNC, 0)
+			f, err := os.OpenFile("/proc/self/fd/"+strconv.Itoa(fd), os.O_RDWR|unix.O_DIRECT|unix.O_DSYNC, 0)
 			if err == nil {
 				d.f = f
 			}
@@ -36,16 +36,26 @@ func (d *direct) open(o *osFile) {
 	})
 }
 
-// write durably writes b at off. If the file system does not support direct I/O, it writes nothing and ok is false.
-func (d *direct) write(b []byte, off int64) (n int, ok bool, err error) {
+// transferDirect reads or writes b at off. If b is not aligned, or the file system does not support direct I/O, it
+// does nothing and ok is false.
+func (o *osFile) transferDirect(transfer func(*os.File, []byte, int64) (int, error), b []byte, off int64) (n int, ok bool, err error) {
+	if !aligned(b, off) {
+		return 0, false, nil
+	}
+
+	d := &o.direct
+	d.open(o)
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if d.f == nil {
 		return 0, false, nil
 	}
-	n, err = d.f.WriteAt(b, off)
+	n, err = transfer(d.f, b, off)
 	if n == 0 && errors.Is(err, unix.EINVAL) {
 		return 0, false, nil // the device needs a larger alignment, or does not support direct I/O after all
+	}
+	if pe, named := errors.AsType[*fs.PathError](err); named {
+		err = o.pathError(pe.Op, pe.Err) // report the real name, not the one under /proc
 	}
 	return n, true, err
 }
@@ -68,14 +78,15 @@ func aligned(b []byte, off int64) bool {
 
 // WriteSync implements File.
 func (o *osFile) WriteSync(b []byte, off int64) (int, error) {
-	if aligned(b, off) {
-		o.direct.open(o)
-		if n, ok, err := o.direct.write(b, off); ok {
-			if pe, named := errors.AsType[*fs.PathError](err); named {
-				err = o.pathError("write", pe.Err) // report the real name, not the one under /proc
-			}
-			return n, err
-		}
+	if n, ok, err := o.transferDirect((*os.File).WriteAt, b, off); ok {
+		return n, err
 	}
 	return writeThenSync(o, b, off)
+}
+
+func (o *osFile) readDirect(b []byte, off int64) (int, error) {
+	if n, ok, err := o.transferDirect((*os.File).ReadAt, b, off); ok {
+		return n, err
+	}
+	return o.readOnce(b, off)
 }

@@ -177,6 +177,10 @@ func (f *watchedFile) readOnce(b []byte, off int64) (int, error) {
 	return f.read(Once(f.inner), b, off)
 }
 
+func (f *watchedFile) readDirect(b []byte, off int64) (int, error) {
+	return f.read(Direct(f.inner), b, off)
+}
+
 func (f *watchedFile) read(from io.ReaderAt, b []byte, off int64) (int, error) {
 	defer f.fs.end(f.fs.beginRead(len(b)))
 	defer f.fs.noteRead()
