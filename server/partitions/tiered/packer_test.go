@@ -44,6 +44,7 @@ type node struct {
 	packer    *tiered.Packer
 
 	writeDelay atomic.Int64 // of each write to the disk
+	fault      atomic.Pointer[func(vfs.Op) error]
 }
 
 func (n *node) apply(request commands.Request) (reply []byte, err error) {
@@ -131,6 +132,9 @@ func (n *node) onDisk(op vfs.Op) error {
 		n.bytesRead.Add(int64(op.N))
 	} else if op.N > 0 {
 		time.Sleep(time.Duration(n.writeDelay.Load()))
+	}
+	if fault := n.fault.Load(); fault != nil {
+		return (*fault)(op)
 	}
 	return nil
 }

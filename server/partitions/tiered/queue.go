@@ -1,28 +1,19 @@
 package tiered
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/streams"
 )
 
-const (
-	// linger is how long the writer waits for more packs before it closes a file.
-	linger = 200 * time.Millisecond
-	// writeAgain is the retry delay after a failed write, unless a snapshot needs the packs.
-	writeAgain = 10 * time.Second
-	// minWaiting is how many bytes of packs the write queue may always hold without counting as overfull.
-	minWaiting = 16 << 20
-)
+// minWaiting is how many bytes of packs the write queue may always hold without counting as overfull.
+const minWaiting = 16 << 20
 
 var errStopped = errors.New("the node is stopping")
 
@@ -128,102 +119,24 @@ func (q *queue) completeFlushesLocked(err error) {
 	})
 }
 
-// peek returns pack i of the write queue, or nil. urgent is true if a Flush call is waiting. enough is true if the packs before i
-// suffice to complete that call.
-func (q *queue) peek(i int) (p *streams.Pack, urgent, enough bool) {
+// peek returns the pack at a position, or nil. Positions count all packs that were ever added. urgent is true if a
+// Flush call is waiting. enough is true if one is waiting for exactly the packs before that position.
+func (q *queue) peek(position int) (p *streams.Pack, urgent, enough bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if i < len(q.packs) {
+	if i := position - q.done; i < len(q.packs) {
 		p = q.packs[i]
 	}
-	return p, len(q.flushes) > 0, len(q.flushes) > 0 && q.flushes[0].upTo <= q.done+i
+	return p, len(q.flushes) > 0, slices.ContainsFunc(q.flushes, func(f flush) bool { return f.upTo == position })
 }
 
-// ended records the result of writing a file: it contains the first n packs, or the write failed.
-func (q *queue) ended(n int, err error) {
+// ended records the result of writing a file: it contains the first n packs, or the write failed. It
+// returns the position of the first pack that remains.
+func (q *queue) ended(n int, err error) (position int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.packs, q.done = slices.Delete(q.packs, 0, n), q.done+n
 	q.stopped = errors.Is(err, errStopped)
 	q.completeFlushesLocked(err)
-}
-
-// write is the goroutine that writes the packs of the queue.
-func (s *Store) write(ctx context.Context) {
-	q := &s.queue
-	defer q.ended(0, errStopped)
-	var again <-chan time.Time // nil unless the last write failed
-	for ctx.Err() == nil {
-		if p, urgent, _ := q.peek(0); p == nil || again != nil && !urgent {
-			select {
-			case <-ctx.Done():
-			case <-q.more:
-			case <-again:
-				again = nil
-			}
-			continue
-		}
-		n, err := s.writeFile(ctx)
-		again = nil
-		if err != nil && ctx.Err() == nil {
-			s.logger.Error("cannot write cold entries to disk; keeping them in memory", "code", "pack-write-failed", "err", err)
-			again = time.After(writeAgain)
-			q.failed.Store(&err)
-		} else {
-			q.failed.Store(nil)
-		}
-		q.ended(n, err)
-	}
-}
-
-// writeFile writes the first packs of the queue into one file, and returns their number.
-func (s *Store) writeFile(ctx context.Context) (n int, err error) {
-	f := newFile{store: s, pace: packs.Pace{Job: pacer.PackWrites, Compression: s.compression}}
-	var ids, entries []byte
-	for bytes := int64(0); !f.full(); n++ {
-		p := s.next(ctx, n)
-		if limit := s.queue.fileBytes.Load(); p == nil || limit > 0 && bytes >= limit {
-			break
-		}
-		ids, entries = p.Halves(ids, entries)
-		if err := f.add(keyOf(p), p.Size(), ids, entries); err != nil {
-			return 0, err
-		}
-		bytes += p.Memory()
-	}
-	if ctx.Err() != nil { // it is safe to discard the file: log replay recreates the packs at the next start
-		return 0, errors.Join(errStopped, f.abort())
-	}
-	if err := f.commit(); err != nil {
-		return 0, err
-	}
-	for i := range n {
-		p, _, _ := s.queue.peek(i)
-		memory := p.Memory()
-		p.Shelve(location{store: s, record: f.records[keyOf(p)]})
-		s.queue.bytes.Add(-memory)
-	}
-	return n, nil
-}
-
-// next returns pack i of the queue, waiting briefly for it. It returns nil if the file should be closed.
-func (s *Store) next(ctx context.Context, i int) *streams.Pack {
-	var over <-chan time.Time
-	for ctx.Err() == nil {
-		switch p, _, enough := s.queue.peek(i); {
-		case enough:
-			return nil
-		case p != nil:
-			return p
-		case over == nil:
-			over = time.After(linger)
-		}
-		select {
-		case <-ctx.Done():
-		case <-s.queue.more:
-		case <-over:
-			return nil
-		}
-	}
-	return nil
+	return q.done
 }
