@@ -21,6 +21,11 @@ const (
 	// readaheadPacks is how many packs (blocks of entries on disk) are loaded in the background from a consumer group's position
 	// onward, in case other consumers advance the group first.
 	readaheadPacks = 4
+	// After a large read, up to maxReadaheadPacks are loaded.
+	maxReadaheadPacks = 8
+	// maxUnpinned is how many bytes of cached entries a read may rely on without pinning them. The reads of
+	// other groups can evict more before it runs.
+	maxUnpinned = 256 << 10
 	// maxTries is how many blocks a pass without waits loads from the page cache. A pass
 	// that waits needs a copy of the group, which then copies every part that it modifies.
 	maxTries = 48
@@ -206,13 +211,19 @@ func (pr *Prefetcher) from(s *keyspace.StreamValue, id streams.ID, limit int64, 
 		s.Expect(id, streams.PackEntries, readaheadPacks)
 	}
 	bytes := 0
-	cur := pr.watched(s).Borrow(id, last)
+	cur := pr.watched(s).Preview(id, last)
 	defer cur.Close()
 	for ; limit != 0 && pr.more() && cur.Next(); limit-- {
 		bytes += cur.PackedSize()
+		if pr.probes && bytes > maxUnpinned {
+			panic(wouldBlock{})
+		}
 		if !counted && bytes >= maxPrefetchBytes && pr.checks == nil {
 			return
 		}
+	}
+	if pr.pin != nil && limit == 0 { // other consumers may be waiting for as much each
+		s.Expect(cur.ID(), streams.PackEntries, min(readaheadPacks*bytes/maxPackBytes, maxReadaheadPacks))
 	}
 }
 

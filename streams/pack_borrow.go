@@ -18,6 +18,12 @@ func (o *Opened) InUse() bool { return o.readers.Load() != 0 }
 // valid only until the next call of Next or Close, and the cursor must not be copied.
 func (s *Stream) Borrow(from, to ID) Cursor { return s.cursor(walk{from: from, to: to, borrows: true}) }
 
+// Preview is like Borrow, for entries that another cursor is about to read. It does not report its blocks
+// as passed, which would let the cache evict them first.
+func (s *Stream) Preview(from, to ID) Cursor {
+	return s.cursor(walk{from: from, to: to, borrows: true, previews: true})
+}
+
 // Close ends the iteration, and releases the block at which a cursor from Borrow has stopped.
 func (c *Cursor) Close() {
 	c.chunk = nil

@@ -69,6 +69,7 @@ type walk struct {
 	crossed  uint8   // how many boundaries between packs the walk has crossed, up to 3
 	unedited bool    // no entry was removed from the pack that the walk has opened last
 	borrows  bool    // see Stream.Borrow
+	previews bool    // see Stream.Preview
 	held     *Opened // the pack that a borrowing walk has opened last
 	scan     *scan   // nil unless Cursor.Scan was called
 }
@@ -169,7 +170,7 @@ func (w *walk) leave(prev *chunk, next *packRef) {
 	samePack := false
 	if o := prev.opened; o != nil {
 		samePack = o.pack.number == next.pack.number
-		if at := o.pack.Place(); at != nil {
+		if at := o.pack.Place(); at != nil && !w.previews {
 			at.Passed(o.half)
 		}
 	}

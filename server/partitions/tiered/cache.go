@@ -90,8 +90,11 @@ func (c *cache) get(h half) *streams.Opened {
 		return nil
 	}
 	c.useLocked(it)
-	if it.in == &c.kept {
+	switch it.in {
+	case &c.kept:
 		c.kept.MoveToFront(it.at)
+	case &c.passed:
+		c.moveLocked(it, &c.kept)
 	}
 	it.opened.Retain()
 	return it.opened

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -165,6 +166,39 @@ func TestLongRangeBypassesTheCache(t *testing.T) {
 		}
 		if !bytes.HasPrefix(got, []byte("*5999\r")) || !bytes.Equal(got, second.Read(request, 0, nil)) {
 			t.Errorf("the streamed reply differs: %.80q", got)
+		}
+	})
+}
+
+// All groups prefetch before any of them reads, as when their commands share a log entry. Together they
+// need more than the cache holds, and every second round finds its entries cached.
+func TestGroupsThatShareTheCacheDoNotMakeThePartitionWait(t *testing.T) {
+	const groups, count, rounds = 4, 1500, 4
+	withNode(t, func(t *testing.T, n *node) {
+		n.addCold(t, groups*count*rounds/2, "1gb")
+		for round := range rounds {
+			var reads []*replication.Request
+			for g := range groups {
+				n.do(fmt.Sprintf("XGROUP DESTROY s g%d", g))
+				n.do(fmt.Sprintf("XGROUP CREATE s g%d %d-1", g, (g+round/2*groups)*count))
+			}
+			for g := range groups {
+				q := n.prefetched(fmt.Sprintf("XREADGROUP GROUP g%d c COUNT %d NOACK STREAMS s >", g, count))
+				if q.Load != nil {
+					must.OK(t, q.Load())
+				}
+				reads = append(reads, q)
+			}
+
+			for _, q := range reads {
+				if reply := n.doArgs(q.Args...); len(reply) < count*entryBytes {
+					t.Fatalf("got %.80q, want %d entries", reply, count)
+				}
+				if q.Release != nil {
+					q.Release()
+				}
+			}
+			synctest.Wait()
 		}
 	})
 }

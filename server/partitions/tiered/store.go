@@ -31,6 +31,7 @@ type Store struct {
 	pacer     *pacer.Pacer // may be nil
 	logger    *slog.Logger
 	cache     cache
+	decoded   decodedAhead
 	queue     queue
 	peers     *rpc.Peers
 	fallbacks []*Store
@@ -108,13 +109,14 @@ func (s *Store) Close() error { return s.files.Close() }
 // Run writes new packs, reads ahead, and compacts, scrubs and frees the files, until ctx ends.
 func (s *Store) Run(ctx context.Context) {
 	var all sync.WaitGroup
-	all.Go(func() { s.write(ctx) })
+	all.Go(func() { (&queueWriter{store: s}).run(ctx) })
 	all.Go(func() { s.scrub(ctx) })
 	all.Go(func() { s.freeUnlinked(ctx) })
 	all.Go(func() {
 		for syncx.Sleep(ctx, keepOpenFor) {
 			s.files.CloseKept()
 			s.cache.decay()
+			s.decoded.dropAbandoned()
 		}
 	})
 	for range loaders {
