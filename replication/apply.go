@@ -29,6 +29,23 @@ type applyScratch struct {
 	ready  []blocking.Signal
 	notes  notifier
 	warned time.Time // when a slow entry was last logged
+	needed time.Time // when a reply last used much of a large buffer
+}
+
+// A buffer above maxPooledReply, and up to maxKeptReply, stays until no reply has needed it for keepReply.
+// Growing it again for each reply would double their CPU time.
+const (
+	maxKeptReply = 16 << 20
+	keepReply    = time.Second
+)
+
+func (s *applyScratch) keepOrDropReply(now time.Time) {
+	if len(s.reply) > cap(s.reply)/4 {
+		s.needed = now
+	}
+	if cap(s.reply) > maxKeptReply || now.Sub(s.needed) > keepReply {
+		s.reply = nil
+	}
 }
 
 // applier applies committed log entries to the state machine.

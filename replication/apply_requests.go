@@ -121,7 +121,7 @@ func (a *application) answer(r *Request, reply []byte) {
 func (a *application) log(r *Request) *blocking.Wait {
 	s := &a.p.applier.scratch
 	if cap(s.reply) > maxPooledReply {
-		s.reply = nil
+		s.keepOrDropReply(a.began)
 	}
 	var wait *blocking.Wait
 	s.reply, wait = a.p.state.machine.Apply(r, a.ordinal, s.reply[:0])

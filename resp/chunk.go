@@ -15,6 +15,9 @@ const (
 	// bulky is the size from which a read counts as large. After a large read the connection gets its own buffer instead of the shared
 	// one, so that the tail of an incomplete command need not be copied.
 	bulky = chunkSize / 4
+	// wideChunk is the size of the buffers of a connection whose reads fill a chunk. With 16 KiB values,
+	// a chunk would hold one, and the beginning of the next would be copied.
+	wideChunk = 4 * chunkSize
 )
 
 // chunk is a read buffer. Arguments alias it, so it is reused only when no request or parser references it.
@@ -68,7 +71,7 @@ func (r *request) detach(p *pool) {
 
 // pool recycles the read buffers and reply slots of the sessions that one goroutine serves. It is not safe for concurrent use.
 type pool struct {
-	chunks []*chunk
+	chunks []*chunk // of any multiple of chunkSize
 	slots  []*slot
 	runs   []*run
 	// common is the read buffer shared by low-volume connections. Their bytes are stored back to back, so hundreds of small requests
@@ -80,15 +83,20 @@ type pool struct {
 	scratch []byte
 	call    commands.ServeCall
 	laps    Laps // measures the execution time of commands that run in the session
-	// maxChunks and maxSlots bound the free lists. maxChunks also applies to runs, whose size is similar.
+	// maxChunks and maxSlots bound the free lists. A larger chunk counts as several. maxChunks also applies
+	// to runs, whose size is similar.
 	maxChunks, maxSlots int
+	chunkBytes          int // the size of chunks
 	// The idle counts are the lowest lengths of the free lists since the last trim.
 	idleChunks, idleSlots, idleRuns int
 }
 
 // trim drops the buffers and slots that were not needed since its last call, and returns their size.
 func (p *pool) trim() (bytes int64) {
-	bytes = int64(p.idleChunks) * chunkSize
+	for _, c := range p.chunks[:p.idleChunks] {
+		bytes += int64(len(c.buf))
+	}
+	p.chunkBytes -= int(bytes)
 	for _, sl := range p.slots[:p.idleSlots] {
 		bytes += int64(unsafe.Sizeof(*sl)) + int64(cap(sl.reply))
 	}
@@ -101,15 +109,16 @@ func (p *pool) trim() (bytes int64) {
 	return bytes
 }
 
+// chunk returns a buffer of at least that size.
 func (p *pool) chunk(size int) *chunk {
-	if size <= chunkSize {
-		if n := len(p.chunks); n > 0 {
-			c := p.chunks[n-1]
-			p.chunks[n-1] = nil
-			p.chunks, p.idleChunks = p.chunks[:n-1], min(p.idleChunks, n-1)
+	size = (size + chunkSize - 1) / chunkSize * chunkSize
+	for i, c := range slices.Backward(p.chunks) {
+		if len(c.buf) == size {
+			p.chunks = slices.Delete(p.chunks, i, i+1)
+			p.idleChunks = min(p.idleChunks, i)
+			p.chunkBytes -= size
 			return c
 		}
-		size = chunkSize
 	}
 	return &chunk{buf: make([]byte, size)}
 }
@@ -132,8 +141,9 @@ func (p *pool) share() *chunk {
 
 // free returns c to the pool if c is no longer used.
 func (p *pool) free(c *chunk) {
-	if c.refs == 0 && !c.current && len(c.buf) == chunkSize && len(p.chunks) < p.maxChunks {
+	if c.refs == 0 && !c.current && p.chunkBytes+len(c.buf) <= p.maxChunks*chunkSize {
 		p.chunks = append(p.chunks, c)
+		p.chunkBytes += len(c.buf)
 	}
 }
 

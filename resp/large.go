@@ -19,9 +19,12 @@ type large struct {
 	n      int    // bytes received
 	want   int
 	mapped bool
+	chunk  *chunk // holds buf if that is below mapFrom
 }
 
-func newLarge(want int) large {
+// newLarge begins an argument of want bytes. The connection has sent one of previous bytes before, so a
+// buffer of about that size does not rest on the declared length alone (invariant 5).
+func newLarge(p *pool, want, previous int) large {
 	l := large{want: want}
 	if want >= mapFrom {
 		if b, err := mapLarge(firstMap); err == nil {
@@ -29,37 +32,52 @@ func newLarge(want int) large {
 			return l
 		}
 	}
-	l.buf = make([]byte, min(want, firstLarge))
+	l.allocate(p, min(want, max(firstLarge, min(2*previous, mapFrom))))
 	return l
+}
+
+// allocate replaces the buffer with one that is not mapped, and keeps the received bytes.
+func (l *large) allocate(p *pool, size int) {
+	next := large{n: l.n, want: l.want}
+	if size < mapFrom {
+		next.chunk = p.chunk(size)
+		next.buf = next.chunk.buf[:size]
+	} else {
+		next.buf = make([]byte, size)
+	}
+
+	copy(next.buf, l.buf[:l.n])
+	l.drop(p)
+	*l = next
 }
 
 func (l *large) full() bool { return l.n == l.want }
 
 // space returns the buffer for the next read.
-func (l *large) space() []byte {
+func (l *large) space(p *pool) []byte {
 	if l.n == len(l.buf) {
-		l.grow(min(l.want, 2*len(l.buf)))
+		l.grow(p, min(l.want, 2*len(l.buf)))
 	}
 	return l.buf[l.n:min(len(l.buf), l.n+maxRead)]
 }
 
-func (l *large) grow(size int) {
+func (l *large) grow(p *pool, size int) {
 	if l.mapped {
 		if b, err := growLarge(l.buf, size); err == nil {
 			l.buf = b
 			return
 		}
 	}
-	b := make([]byte, size)
-	copy(b, l.buf[:l.n])
-	l.drop()
-	l.buf, l.mapped = b, false
+	l.allocate(p, size)
 }
 
 // drop frees the buffer.
-func (l *large) drop() {
-	if l.mapped {
+func (l *large) drop(p *pool) {
+	switch {
+	case l.mapped:
 		unmapLarge(l.buf)
+	case l.chunk != nil:
+		p.free(l.chunk)
 	}
-	l.buf = nil
+	l.buf, l.chunk = nil, nil
 }

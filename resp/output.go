@@ -43,12 +43,15 @@ func (o *output) add(b []byte) {
 // next removes and returns the next block to send, which is empty if there is none. If the output needs a new buffer, it uses spare.
 func (o *output) next(spare []byte) []byte {
 	next := o.last
-	if len(o.full) > 0 {
+	switch {
+	case len(o.full) > 0:
 		next = o.full[0]
 		o.full[0] = nil
 		o.full = o.full[1:]
 		o.spare = spare
-	} else {
+	case len(next) == 0 && cap(next) >= cap(spare): // the next reply gets the larger buffer
+		next, o.spare = spare[:0], nil
+	default:
 		o.last, o.spare = spare[:0], nil
 	}
 	o.resize(o.size - len(next))

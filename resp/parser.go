@@ -46,18 +46,20 @@ type parser struct {
 	chunk  *chunk
 	common bool // chunk is or was the pool's shared chunk, so the bytes after w are not this parser's
 	bulky  bool // the last read was large, or continued a large read that filled the buffer
+	wide   bool // like bulky, for reads of about a whole chunk
 	filled bool // the last read filled the buffer
 	r, w   int  // chunk.buf[r:w] is not parsed yet
 	scan   int  // bytes after r that are known to contain no line ending
 
-	state   parseState
-	left    int  // elements still expected
-	bulk    int  // length of the expected element
-	skip    int  // bytes still to skip without checking them
-	aliased bool // arguments of req point into chunk
-	sum     int64
-	large   large
-	req     request
+	state     parseState
+	left      int  // elements still expected
+	bulk      int  // length of the expected element
+	skip      int  // bytes still to skip without checking them
+	aliased   bool // arguments of req point into chunk
+	sum       int64
+	large     large
+	lastLarge int // the length of the last argument that had its own buffer
+	req       request
 }
 
 // moveRequest moves the request that next has parsed into r. The parser reuses r's argument slice.
@@ -196,10 +198,10 @@ func (p *parser) body() bool {
 	if p.bulk < largeArg {
 		return false
 	}
-	p.large = newLarge(p.bulk)
+	p.large = newLarge(p.pool, p.bulk, p.lastLarge)
 	p.state = atLarge
 	for p.r < p.w {
-		n := copy(p.large.space(), p.chunk.buf[p.r:p.w])
+		n := copy(p.large.space(p.pool), p.chunk.buf[p.r:p.w])
 		p.large.n += n
 		p.r += n
 	}
@@ -210,9 +212,13 @@ func (p *parser) largeBody() bool {
 	if !p.large.full() {
 		return false
 	}
-	if p.large.mapped {
+	switch {
+	case p.large.mapped:
 		p.req.mem.mapped = append(p.req.mem.mapped, p.large.buf)
+	case p.large.chunk != nil:
+		p.req.mem.retain(p.large.chunk)
 	}
+	p.lastLarge = p.large.n
 	p.add(p.large.buf[:p.large.n:p.large.n])
 	p.large = large{}
 	return true

@@ -3,12 +3,12 @@ package resp
 // space returns the buffer for the connection's next read. It is never empty.
 func (p *parser) space() []byte {
 	if p.state == atLarge {
-		return p.large.space()
+		return p.large.space(p.pool)
 	}
 	p.releaseIfIdle()
 	switch {
 	case p.chunk == nil && p.bulky:
-		p.use(p.pool.chunk(chunkSize))
+		p.use(p.pool.chunk(p.chunkSize()))
 	case p.chunk == nil:
 		p.share()
 	case p.common:
@@ -30,6 +30,7 @@ func (p *parser) wrote(n int) {
 	// If a large read filled the buffer, the read of the remainder counts as large too, however short it is. Otherwise the client's
 	// next pipeline would get only the tail of the shared buffer, arrive in two reads, and wait for two log entries.
 	p.bulky = n >= bulky || p.filled && p.bulky
+	p.wide = n > chunkSize-minSpace || p.wide && (p.filled || p.w+n == len(p.chunk.buf))
 	p.filled = p.w+n == len(p.chunk.buf)
 	p.w += n
 	if p.common {
@@ -39,6 +40,14 @@ func (p *parser) wrote(n int) {
 
 // buffered returns the number of bytes received but not yet parsed.
 func (p *parser) buffered() int { return p.w - p.r + p.large.n }
+
+// chunkSize returns the size of the connection's next buffer of its own.
+func (p *parser) chunkSize() int {
+	if p.wide && p.limits.authenticated {
+		return wideChunk
+	}
+	return chunkSize
+}
 
 func (p *parser) use(c *chunk) {
 	c.current = true
@@ -75,11 +84,7 @@ func (p *parser) roll() {
 		return
 	}
 	p.keepAliased()
-	size := chunkSize
-	if len(rest) > chunkSize/2 {
-		size = 2 * len(rest) // a long line, or most of an argument: at most maxLine or largeArg
-	}
-	next := p.pool.chunk(size)
+	next := p.pool.chunk(max(p.chunkSize(), 2*len(rest))) // a long line, or most of an argument: at most maxLine or largeArg
 	n := copy(next.buf, rest)
 	p.releaseChunk()
 	p.use(next)
@@ -105,7 +110,7 @@ func (p *parser) releaseIfIdle() {
 
 // close frees all memory except that of requests already returned by moveRequest.
 func (p *parser) close() {
-	p.large.drop()
+	p.large.drop(p.pool)
 	p.large = large{}
 	p.state, p.aliased, p.scan = atStart, false, 0
 	p.pool.release(&p.req.mem)

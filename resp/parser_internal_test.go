@@ -338,6 +338,46 @@ func TestParsersShareAChunk(t *testing.T) {
 	})
 }
 
+// Two connections share the pooled buffers, while earlier requests still use some of them.
+func TestLargeArgumentsSurviveTheReuseOfBuffers(t *testing.T) {
+	sizes := []int{1, 16 << 10, largeArg, chunkSize + 1, firstLarge, firstLarge + 1, wideChunk + 1, 300 << 10}
+	rapid.Check(t, func(r *rapid.T) {
+		shared := &pool{maxChunks: 32}
+		var feeds [2]feed
+		var want [2][][]string
+		for i := range feeds {
+			feeds[i].p = parser{pool: shared, limits: testLimits}
+			for n, size := range rapid.SliceOfN(rapid.SampledFrom(sizes), 2, 6).Draw(r, "sizes") {
+				value := strings.Repeat(string(rune('a'+10*i+n)), size)
+				feeds[i].stream = fmt.Appendf(feeds[i].stream, "*1\r\n$%d\r\n%s\r\n", size, value)
+				want[i] = append(want[i], []string{value})
+			}
+		}
+
+		keep := rapid.IntRange(0, 2).Draw(r, "keep")
+		piece := func(most int) int {
+			return min(most, rapid.SampledFrom([]int{9000, chunkSize, mapFrom}).Draw(r, "piece"))
+		}
+		for !feeds[0].over() || !feeds[1].over() {
+			for i := range feeds {
+				if !feeds[i].over() {
+					feeds[i].readPiece(t, piece, keep)
+				}
+			}
+		}
+
+		for i := range feeds {
+			feeds[i].close(t)
+			if !slices.EqualFunc(feeds[i].got.requests, want[i], slices.Equal) {
+				r.Fatalf("connection %d has received other requests than it sent", i)
+			}
+		}
+		if shared.trim(); shared.trim() == 0 || shared.chunkBytes != 0 {
+			r.Fatalf("no buffer was pooled, or %d bytes stay in an idle pool", shared.chunkBytes)
+		}
+	})
+}
+
 // Once a connection is known to send large pipelines, a pipeline that fits in a chunk arrives in one read. Each additional read would
 // create another log entry for the client to wait for.
 func TestLargePipelinesComeWithOneRead(t *testing.T) {

@@ -333,7 +333,7 @@ func (q *replyQueue) releaseTrailing(sl *slot) {
 
 // next removes the next block to send, which is empty if there is none. It may reuse spare.
 func (q *replyQueue) next(spare []byte) []byte {
-	if cap(spare) > maxKeptOutput {
+	if cap(spare) > max(maxKeptOutput, min(4*q.recentSize, maxKeptForLarge)) {
 		spare = nil
 	}
 	b := q.out.next(spare)

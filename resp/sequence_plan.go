@@ -55,10 +55,12 @@ type sequencePlan struct {
 	readsStreams bool
 }
 
-// build plans a sequence that begins with first, and reports whether it has several units.
+// build plans a sequence that begins with first, and reports whether that saves anything. Several units
+// save syncs. A single transaction saves the write of its OK and QUEUED replies, and the copies of its commands.
 func (p *sequencePlan) build(first *slot) bool {
 	s := p.session
-	if last := endOfUnit(first); last == nil || last.next == nil {
+	end := endOfUnit(first)
+	if end == nil || end == first && end.next == nil {
 		return false
 	}
 	p.level = s.server.options.Level()
@@ -72,7 +74,7 @@ func (p *sequencePlan) build(first *slot) bool {
 		}
 		sl = last.next
 	}
-	return p.units > 1
+	return p.units > 1 || end != first && end.next == nil && p.writes
 }
 
 // endOfUnit returns the EXEC that belongs to a MULTI, or nil if there is none. Any other request is

@@ -126,6 +126,7 @@ func TestPipelineIsSubmittedInFewRounds(t *testing.T) {
 		rounds         []string
 	}{
 		{"transactions", tx + "set b; multi; set c; get d; exec", []string{"[(set a); set b; (set c; get d)]"}},
+		{"one transaction", "multi; set a; set b; exec", []string{"[(set a; set b)]"}},
 		{"blocking commands", "blpop l 0; blpop l 0; set b", []string{"[blpop l 0; blpop l 0; set b]"}},
 		{"another database", tx + "set b; select 1; set c", []string{"[(set a); set b]", "set c"}},
 		{"invalid arguments", tx + "set b; picky bad; set c", []string{"[(set a); set b]", "set c"}},
@@ -199,10 +200,12 @@ func TestReturnedAddIsNeverStoredAfterALaterOne(t *testing.T) {
 		overtakes        bool
 	}{
 		{"xadd t * n 2", "xadd t * n 2", true},
-		{"multi; xadd t * n 2; exec", "(xadd t * n 2)", true},
+		{"multi; xadd t * n 2; exec", "[(xadd t * n 2)]", true},
+		{"multi; xadd t * n 2; exec; select 0", "(xadd t * n 2)", true},
 		{"multi; set a; exec; xadd t * n 2", "[(set a); xadd t * n 2]", true},
 		{"xadd other * n 2", "xadd other * n 2", false},
-		{"multi; set a; exec", "(set a)", false},
+		{"multi; set a; exec", "[(set a)]", false},
+		{"multi; set a; exec; select 0", "(set a)", false},
 	} {
 		s := startPipeline(t, feature.Newest, first+";"+row.later)
 		requests := s.submittedApart(first + "; " + row.submitted)

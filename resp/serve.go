@@ -15,6 +15,13 @@ func (s *Session) serveInOrder(sl *slot) {
 		s.feedMonitors(sl)
 		return
 	}
+	// Messages to the connection itself must follow the reply, which takes a slot in the queue.
+	if sl.command.Class == commands.Deferred && s.nothingBefore() && !s.Subscribed() {
+		s.feedMonitors(sl)
+		s.fresh.answer(sl, s.serve(sl, nil))
+		return
+	}
+
 	sl.state = slotParked
 	if sl.command.Class == commands.Deferred {
 		s.deferred = sl

@@ -212,8 +212,10 @@ func (b *acceptBackoff) wait(end <-chan struct{}) {
 }
 
 const (
-	// maxKeptOutput is the largest output buffer that a connection keeps for reuse.
-	maxKeptOutput = 256 << 10
+	// maxKeptOutput is the largest output buffer that a connection keeps for reuse. While its replies
+	// are large, maxKeptForLarge applies.
+	maxKeptOutput   = 256 << 10
+	maxKeptForLarge = 8 << 20
 	// lingerFor and lingerBytes limit how long and how much a connection is still read after it was shut down. Closing with unread
 	// input sends a reset, so without lingering, late input could destroy the last reply in transit.
 	lingerFor   = time.Second
