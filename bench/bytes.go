@@ -45,7 +45,8 @@ func byteCases() (all []*testCase) {
 			all = append(all, payloads{kind, kib}.addCase())
 		}
 	}
-	return append(all, payloads{"json", 1}.readCase(1.3), payloads{"json", 16}.readCase(1), payloads{"random", 16}.readCase(1))
+	return append(all, payloads{"json", 1}.readCase(1.3), payloads{"json", 16}.readCase(1), payloads{"random", 16}.readCase(1),
+		payloads{"json", 16}.groupsCase())
 }
 
 func megabytesPerSecond(name string, goal float64) metric {
@@ -99,24 +100,46 @@ func (p payloads) readCase(groupGoal float64) *testCase {
 			megabytesPerSecond("XRANGE, from the page cache", 0.8), cpuPerMegabyte,
 			megabytesPerSecond("XRANGE, from the disk", 0), cpuPerMegabyte,
 		},
-		setup: func(j *job) error {
-			_, err := p.add(j, longStream)
-			tieredJob{j}.stableDiskSpace(time.Second)
-			return errors.Join(err, j.awaitSnapshot())
-		},
+		setup: p.fill,
 		measure: func(j *job) (all []float64, err error) {
 			record := func(measured []float64, failed error) {
 				all = append(all, measured...)
 				err = errors.Join(err, failed)
 			}
 			record(nil, evictPacks(j.dir))
-			record(p.consume(j))
+			record(p.consume(j, 1))
 			record(p.page(j))
 			record(nil, evictPacks(j.dir))
 			record(p.page(j))
 			return all, err
 		},
 	}
+}
+
+// groupsCase measures groups that compete for the cache. Its rate is that of each group.
+func (p payloads) groupsCase() *testCase {
+	return &testCase{
+		name: "bytes/groups/" + p.name(), title: fmt.Sprintf("%d groups read %v from the disk, fsync always", byteConsumers, p),
+		mode: always, peers: []kind{released}, rounds: 5, setup: p.fill,
+		metrics: []metric{megabytesPerSecond("each group", 0), cpuPerMegabyte, {name: "the partition waits", unit: "times", lower: true}},
+		measure: func(j *job) ([]float64, error) {
+			_, err := j.do("CONFIG", "RESETSTAT")
+			if err := errors.Join(err, evictPacks(j.dir)); err != nil {
+				return nil, err
+			}
+
+			measured, err := p.consume(j, byteConsumers)
+			waits, failed := j.info("pack_apply_waits")
+			return append(measured, float64(waits)), errors.Join(err, failed)
+		},
+	}
+}
+
+// fill creates the stream that is read, and waits for the work that follows.
+func (p payloads) fill(j *job) error {
+	_, err := p.add(j, longStream)
+	tieredJob{j}.stableDiskSpace(time.Second)
+	return errors.Join(err, j.awaitSnapshot())
 }
 
 // measure runs work on some connections. It returns the MB/s, and the milliseconds of the server's CPU
@@ -146,29 +169,32 @@ func (p payloads) add(j *job, key string) ([]float64, error) {
 	return measured, errors.Join(err, j.expectOnEach(p.entries(j), "XLEN", key))
 }
 
-// consume reads and acknowledges the stream with a new group.
-func (p payloads) consume(j *job) ([]float64, error) {
-	if _, err := j.do("XGROUP", "CREATE", longStream, j.key, "0"); err != nil {
-		return nil, err
+// consume reads and acknowledges the stream with some new groups, which share the consumers.
+func (p payloads) consume(j *job, groups int) ([]float64, error) {
+	groupOf := func(consumer int) string { return fmt.Sprint(j.key, ":", consumer%groups) }
+	for i := range groups {
+		if _, err := j.do("XGROUP", "CREATE", longStream, groupOf(i), "0"); err != nil {
+			return nil, err
+		}
 	}
 
 	count := strconv.Itoa(min(pageBytes/2/p.size(), 100))
 	var acknowledged atomic.Int64
 	measured, err := p.measure(j, byteConsumers, func(i int, c *load.Conn) error {
 		for {
-			r, err := c.Skim("XREADGROUP", "GROUP", j.key, strconv.Itoa(i), "COUNT", count, "STREAMS", longStream, ">")
+			r, err := c.Skim("XREADGROUP", "GROUP", groupOf(i), strconv.Itoa(i), "COUNT", count, "STREAMS", longStream, ">")
 			if err != nil || r.Null {
 				return err
 			}
 
-			r, err = c.Do(append([]string{"XACK", longStream, j.key}, entryIDs(r)...)...)
+			r, err = c.Do(append([]string{"XACK", longStream, groupOf(i)}, entryIDs(r)...)...)
 			if err != nil {
 				return err
 			}
 			acknowledged.Add(r.Int)
 		}
 	})
-	return measured, errors.Join(err, p.expectAll(j, int(acknowledged.Load())))
+	return measured, errors.Join(err, p.expectAll(j, int(acknowledged.Load())/groups))
 }
 
 // page reads the stream with XRANGE, on one connection.

@@ -12,7 +12,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/bench/payload"
-	"github.com/millrace-io/millrace/bench/workload"
 )
 
 func (w *program) asynq(ctx context.Context) (int, error) {

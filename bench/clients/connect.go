@@ -9,7 +9,6 @@ import (
 	"net"
 
 	"github.com/millrace-io/millrace/bench/payload"
-	"github.com/millrace-io/millrace/bench/workload"
 )
 
 // connect opens a connection for each unit and sends no handshake, like a PHP script.

@@ -10,7 +10,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/bench/payload"
-	"github.com/millrace-io/millrace/bench/workload"
 )
 
 func (w *program) goRedisPipeline(ctx context.Context) (int, error) {

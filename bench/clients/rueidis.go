@@ -8,7 +8,6 @@ import (
 	"github.com/redis/rueidis"
 
 	"github.com/millrace-io/millrace/bench/payload"
-	"github.com/millrace-io/millrace/bench/workload"
 )
 
 func (w *program) rueidisPipeline(ctx context.Context) (int, error) {
