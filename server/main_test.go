@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
@@ -13,6 +15,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	waittest.RaiseParallelism()
 	suite.Tune()
 	os.Exit(m.Run())
 }
@@ -25,7 +28,12 @@ type node struct {
 
 func start(t *testing.T, change ...func(*config.Config)) *node {
 	t.Helper()
-	n := nodetest.StartOn(t, server.Outside(vfs.NewMem()), change...)
+	return startOn(t, server.Outside(vfs.NewMem()), change...)
+}
+
+func startOn(t *testing.T, o assembly.Outside, change ...func(*config.Config)) *node {
+	t.Helper()
+	n := nodetest.StartOn(t, o, change...)
 	return &node{n, n.HTTPAddr(t)}
 }
 

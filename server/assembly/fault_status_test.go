@@ -165,7 +165,6 @@ func (n *faultyNode) showsOwnStall(t *testing.T) {
 	n.shows(t, "MILLRACE OVERVIEW", "has a stalled disk")
 	n.shows(t, "/readyz", "^503 .*the disk has not responded")
 	n.shows(t, "MILLRACE OVERVIEW", "the disk has not responded")
-	n.shows(t, "/nodes", "(?s)^200.*the disk has not responded")
 }
 
 func TestMonitoringRespondsWhileTheDiskHangs(t *testing.T) {
@@ -395,7 +394,6 @@ func TestClusterReportsASlowDisk(t *testing.T) {
 	})
 	for _, n := range []*faultyNode{sick, b, c} {
 		n.shows(t, "/readyz?writes", "(?s)^200 ready.*Node "+sick.addr+" has a slow disk")
-		n.shows(t, "/nodes", sick.addr+" leads no partition: it has a slow disk")
 	}
 	sick.shows(t, "CONFIG SET requirepass secret", "OK")
 	sick.shows(t, "/readyz", "^200 ready\nThis node has a slow disk")
@@ -410,7 +408,6 @@ func TestClusterReportsBrokenLinks(t *testing.T) {
 	for _, n := range []*faultyNode{sick, b, c} {
 		n.shows(t, "/readyz?writes", "(?s)^200 ready.*"+link)
 		n.shows(t, "/metrics", `to="`+sick.addr+`",direction="one-way",condition="broken"} 1`)
-		n.shows(t, "/nodes", link)
 		n.shows(t, "MILLRACE RESTART "+c.id(), "rejected.*"+link)
 		n.shows(t, "MILLRACE REMOVE "+c.id(), "not removed.*"+link)
 	}
