@@ -23,9 +23,6 @@ const (
 	readaheadPacks = 4
 	// After a large read, up to maxReadaheadPacks are loaded.
 	maxReadaheadPacks = 8
-	// maxUnpinned is how many bytes of cached entries a read may rely on without pinning them. The reads of
-	// other groups can evict more before it runs.
-	maxUnpinned = 256 << 10
 	// maxTries is how many blocks a pass without waits loads from the page cache. A pass
 	// that waits needs a copy of the group, which then copies every part that it modifies.
 	maxTries = 48
@@ -39,6 +36,8 @@ type Preloader struct {
 	Streams PackedStreams
 	Lost    *Losses // what their log entry will declare; may be nil
 	Level   uint32  // the feature level of that entry
+	// MaxCached, unless 0, is how many bytes of a stream's cached entries NeedsLoad relies on. A larger read needs Load to pin them.
+	MaxCached int
 }
 
 func (p Preloader) prefetcher(r Request, now int64) *Prefetcher {
@@ -78,6 +77,8 @@ type Prefetcher struct {
 	aborts  bool  // see untilLoss
 	tries   int   // blocks requested from the page cache so far
 	bytes   int64 // bytes of packs loaded so far that are not pinned
+
+	maxCached int // Preloader.MaxCached in a pass for NeedsLoad, and otherwise 0
 }
 
 // NeedsLoad reports whether a write command would have to wait for disk I/O when it is applied. It does not block.
@@ -85,6 +86,7 @@ func (p Preloader) NeedsLoad(r Request, now int64) (lacks bool) {
 	defer recoverWouldBlock(&lacks)
 	pr := p.prefetcher(r, now)
 	pr.probes = true
+	pr.maxCached = p.MaxCached
 	return pr.run(r) != nil
 }
 
@@ -215,7 +217,7 @@ func (pr *Prefetcher) from(s *keyspace.StreamValue, id streams.ID, limit int64, 
 	defer cur.Close()
 	for ; limit != 0 && pr.more() && cur.Next(); limit-- {
 		bytes += cur.PackedSize()
-		if pr.probes && bytes > maxUnpinned {
+		if pr.maxCached > 0 && bytes > pr.maxCached {
 			panic(wouldBlock{})
 		}
 		if !counted && bytes >= maxPrefetchBytes && pr.checks == nil {

@@ -101,7 +101,16 @@ func TestPartitionsRejectWhatAnOutdatedModeHasRouted(t *testing.T) {
 	watcher.ExpectLines(t, "SELECT 2; MULTI; SET a 1; EXEC => <nil>")
 	routed.Store(unsharded)
 	c.Must(t, "MILLRACE DATABASE 0 SHARDED")
-	expectWith(unsharded, "GET a", "SCAN 0", "MULTI; DBSIZE; EXEC", "MULTI; SET b 1; SET a 1; EXEC")
+	expectWith(unsharded, "GET a", "SCAN 0", "MULTI; DBSIZE; EXEC")
+	c.Must(t, "DBSIZE")
+	routed.Store(unsharded)
+	c.ExpectLines(t, "MULTI => OK\nSET b 1; SET a 1; EXEC => TRYAGAIN")
+
+	// A transaction that arrives whole is routed again after its rejection, by then perhaps by the correct mode.
+	routed.Store(unsharded)
+	if got := fmt.Sprint(c.Exchange(t, "MULTI", "SET b 1", "SET a 1", "EXEC")[3]); !strings.HasPrefix(got, "CROSSSLOT") && !strings.HasPrefix(got, "TRYAGAIN") {
+		t.Errorf("EXEC: got %s, want CROSSSLOT or TRYAGAIN", got)
+	}
 	c.ExpectLines(t, "DBSIZE => 0")
 }
 

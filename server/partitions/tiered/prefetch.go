@@ -19,6 +19,9 @@ import (
 const (
 	// keepPinned is how long the packs of a command stay pinned if nothing reports that it has run.
 	keepPinned = 2 * time.Second
+	// maxUnpinned is how many bytes of cached entries a read may rely on without pinning them. The reads of
+	// other groups can evict more before it runs.
+	maxUnpinned = 256 << 10
 	// manyPacks is the number of packs from which other nodes are asked to prefetch a command too. Its arguments may have up to
 	// maxAnnounced bytes.
 	manyPacks    = 16
@@ -134,7 +137,7 @@ func (p *Packer) needsLoad(touching []commands.Request) bool {
 }
 
 func (p *Packer) preloader(find commands.PackedStreams) commands.Preloader {
-	pre := commands.Preloader{Streams: find, Lost: p.store.Declared()}
+	pre := commands.Preloader{Streams: find, Lost: p.store.Declared(), MaxCached: maxUnpinned}
 	if pre.Lost != nil {
 		pre.Level, _ = p.o.Node.Levels()
 	}
