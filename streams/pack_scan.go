@@ -1,22 +1,16 @@
 package streams
 
-import "math"
-
 const (
-	// maxScanBytes is the size at which a scan ends a read. It exceeds that of a usual pack.
-	maxScanBytes = 320 << 10
+	// maxScanBytes is the size at which a scan ends a read.
+	maxScanBytes = 256 << 10
 	// minScanBytes is the size below which successive reads are slower than concurrent prefetches.
 	minScanBytes = 64 << 10
-	// scansAhead is how many reads a scan announces in advance.
-	scansAhead = 3
 )
 
 // ScanPlace is a SharedPlace that can be read without its cache.
 type ScanPlace interface {
 	// Scan is like Load for the entries of adjacent blocks, given as one. The result may alias *buf.
 	Scan(blocks *Pack, buf *[]byte) (*Opened, error)
-	// ExpectScan is a hint that Scan will soon be called for these blocks, or some of them. It does not block.
-	ExpectScan(blocks *Pack)
 }
 
 // A scan reads adjacent blocks together, into one buffer that it reuses. Through the cache, a long
@@ -24,7 +18,6 @@ type ScanPlace interface {
 type scan struct {
 	buf   []byte
 	left  int64 // at least the entries that are still needed
-	reads int   // so far
 	short bool  // the previous read was below minScanBytes
 }
 
@@ -46,14 +39,10 @@ func (w *walk) scanFrom(first *packRef) *Opened {
 	if !ok {
 		return nil
 	}
-	run := w.adjacent(first, s.left)
+	run := w.adjacent(first)
 	short := run.size < minScanBytes
 	if run.size == 0 || short && s.short {
 		return nil
-	}
-	if !short {
-		s.reads++
-		w.expectScans(first, run)
 	}
 	o, err := at.Scan(first.pack.Block(first.offset, run.size), &s.buf)
 	if err != nil {
@@ -66,36 +55,8 @@ func (w *walk) scanFrom(first *packRef) *Opened {
 	return o
 }
 
-// expectScans announces the reads of the packs after that of a run. A client that reads in pages will
-// continue beyond its limit, so a scan that has read several packs announces some of those too.
-func (w *walk) expectScans(first *packRef, run refTotals) {
-	left, spare := w.scan.left-run.entries, w.scan.reads/2
-	previous, announced := first.pack, 0
-	w.stream.packs.ascend(first.first, func(r packRef) bool {
-		if r.pack == previous {
-			return true
-		}
-
-		if left <= 0 {
-			spare--
-		}
-		at, ok := r.pack.Place().(ScanPlace)
-		next := w.adjacent(&r, math.MaxInt64)
-		if !ok || spare < 0 || !r.pack.shared || next.size < minScanBytes {
-			return false
-		}
-
-		at.ExpectScan(r.pack.Block(r.offset, next.size))
-		left -= next.entries
-		previous = r.pack
-		announced++
-		return announced < scansAhead
-	})
-}
-
-// adjacent sums the unedited blocks that begin with first, and are consecutive in the pack and in the stream,
-// until they have that many entries.
-func (w *walk) adjacent(first *packRef, entries int64) (run refTotals) {
+// adjacent sums the unedited blocks that begin with first, and are consecutive in the pack and in the stream.
+func (w *walk) adjacent(first *packRef) (run refTotals) {
 	s := w.stream
 	sealed := s.floor(first.first)
 	s.packs.ascend(first.first, func(r packRef) bool {
@@ -104,7 +65,7 @@ func (w *walk) adjacent(first *packRef, entries int64) (run refTotals) {
 			return false
 		}
 		run.count(r.totals(), 1)
-		return run.size < maxScanBytes && run.entries < entries
+		return run.size < maxScanBytes && run.entries < w.scan.left
 	})
 	return run
 }

@@ -47,7 +47,6 @@ func (f *fakePlace) Scan(blocks *streams.Pack, buf *[]byte) (*streams.Opened, er
 	return blocks.Open(streams.PackEntries, *buf)
 }
 
-func (f *fakePlace) ExpectScan(*streams.Pack)                        {}
 func (f *fakePlace) Block(int64) streams.Place                       { return f }
 func (*fakePlace) TryLoad(*streams.Pack, streams.Half) bool          { return false }
 func (*fakePlace) ExpectBlocks(*streams.Pack, streams.Half, []int64) {}

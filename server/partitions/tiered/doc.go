@@ -20,6 +20,5 @@
 //
 // Imported by server/partitions/disk, server/partitions, server/backup/online and server/backup/offline. Its goroutines are started by Store.Run, Store.Repair
 // and Packer.Run, whose callers wait for them. Without them a Store reads and copies packs, but writes no new ones. Each
-// read from disk has a goroutine too, which is left behind if the read hangs (hedge.go), and so has each range that is decoded
-// ahead of a long read (decoded_ahead.go).
+// read from disk has a goroutine too, which is left behind if the read hangs (hedge.go).
 package tiered

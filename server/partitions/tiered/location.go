@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"runtime"
 
-	"github.com/millrace-io/millrace/internal/pacer"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
 	"github.com/millrace-io/millrace/streams"
@@ -54,22 +52,13 @@ func (l location) TryLoad(block *streams.Pack, is streams.Half) bool {
 // Scan implements streams.ScanPlace.
 func (l location) Scan(blocks *streams.Pack, buf *[]byte) (*streams.Opened, error) {
 	l.offset, _ = blocks.Offset()
-	keep := func(b []byte) { *buf = append((*buf)[:0], b...) }
-	if l.store.decoded.view(l.record.Key(), l.offset, blocks.Size(), keep) || l.record.ViewCached(l.offset, blocks.Size(), keep) == nil {
+	if l.record.ViewCached(l.offset, blocks.Size(), func(b []byte) { *buf = append((*buf)[:0], b...) }) == nil {
 		l.store.reads.Add(1)
 		return blocks.OpenIntact(*buf)
 	}
 	it := &item{half: l.half(streams.PackEntries), pack: blocks}
 	l.readHedged([]*item{it})
 	return it.opened, it.err
-}
-
-// ExpectScan implements streams.ScanPlace. On a small machine, the CPU time goes to clients that write instead.
-func (l location) ExpectScan(blocks *streams.Pack) {
-	if runtime.GOMAXPROCS(0) > fewCPUs || l.store.pacer.Load() == pacer.Idle {
-		offset, _ := blocks.Offset()
-		l.store.decoded.expect(l.record.Key(), offset, blocks.Size(), l.record.ViewCached)
-	}
 }
 
 // readNow is like readItems. The page cache needs neither a timeout nor the goroutine for it.

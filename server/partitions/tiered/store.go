@@ -31,7 +31,6 @@ type Store struct {
 	pacer     *pacer.Pacer // may be nil
 	logger    *slog.Logger
 	cache     cache
-	decoded   decodedAhead
 	queue     queue
 	peers     *rpc.Peers
 	fallbacks []*Store
@@ -116,7 +115,6 @@ func (s *Store) Run(ctx context.Context) {
 		for syncx.Sleep(ctx, keepOpenFor) {
 			s.files.CloseKept()
 			s.cache.decay()
-			s.decoded.dropAbandoned()
 		}
 	})
 	for range loaders {
