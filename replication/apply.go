@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/recycle"
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/replication/entry"
 )
@@ -26,26 +27,10 @@ const internalError = "ERR internal error"
 type applyScratch struct {
 	reqs   []*Request // decoded from the current entry
 	reply  []byte
+	keeper recycle.Buffer // of reply
 	ready  []blocking.Signal
 	notes  notifier
 	warned time.Time // when a slow entry was last logged
-	needed time.Time // when a reply last used much of a large buffer
-}
-
-// A buffer above maxPooledReply, and up to maxKeptReply, stays until no reply has needed it for keepReply.
-// Growing it again for each reply would double their CPU time.
-const (
-	maxKeptReply = 16 << 20
-	keepReply    = time.Second
-)
-
-func (s *applyScratch) keepOrDropReply(now time.Time) {
-	if len(s.reply) > cap(s.reply)/4 {
-		s.needed = now
-	}
-	if cap(s.reply) > maxKeptReply || now.Sub(s.needed) > keepReply {
-		s.reply = nil
-	}
 }
 
 // applier applies committed log entries to the state machine.

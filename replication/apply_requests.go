@@ -120,11 +120,8 @@ func (a *application) answer(r *Request, reply []byte) {
 // log applies one request of a log entry to the state machine, and leaves the reply in the scratch buffer.
 func (a *application) log(r *Request) *blocking.Wait {
 	s := &a.p.applier.scratch
-	if cap(s.reply) > maxPooledReply {
-		s.keepOrDropReply(a.began)
-	}
 	var wait *blocking.Wait
-	s.reply, wait = a.p.state.machine.Apply(r, a.ordinal, s.reply[:0])
+	s.reply, wait = a.p.state.machine.Apply(r, a.ordinal, s.keeper.Keep(s.reply))
 	a.ordinal++
 	if err := a.p.skipper.bound.cover(a.index); err != nil {
 		panic(halt{err})

@@ -15,8 +15,6 @@ const (
 	// readAhead is the initial allocation for a frame. The buffer then grows only as data arrives, because the size in a header is not
 	// trusted.
 	readAhead = 64 << 10
-	// keepBuffer is the largest buffer that is reused for the next frame.
-	keepBuffer = 1 << 20
 )
 
 var errFrame = errors.New("invalid frame length")

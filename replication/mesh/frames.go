@@ -6,6 +6,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/recycle"
 )
 
 // Each side sends a ping when it has sent nothing else for pingEvery. A connection that receives nothing for silenceTimeout is dead.
@@ -54,6 +56,7 @@ func (f *frames) serve(handle func(frame []byte) error) error {
 func (f *frames) read(handle func(frame []byte) error) error {
 	r := bufio.NewReaderSize(idleTimeoutConn{f.conn}, chunkSize)
 	var buf []byte
+	var keeper recycle.Buffer
 	for {
 		frame, err := readFrame(r, buf)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -67,10 +70,7 @@ func (f *frames) read(handle func(frame []byte) error) error {
 				return err
 			}
 		}
-		buf = frame
-		if cap(buf) > keepBuffer {
-			buf = nil
-		}
+		buf = keeper.Keep(frame)
 	}
 }
 
