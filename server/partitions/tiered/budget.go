@@ -94,6 +94,7 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 	p.store.SetPace(pace, budget/packedPart)
 	if pace != Gentle {
 		p.behind.CompareAndSwap(0, now.UnixNano())
+		p.store.behindAt.Store(now.UnixNano())
 	}
 	var warn bool
 	switch {

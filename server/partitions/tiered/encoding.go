@@ -14,6 +14,8 @@ const (
 	// CPU is spare while the process uses less than busyShare of its cores, measured over at least loadInterval.
 	busyShare    = 0.3
 	loadInterval = 200 * time.Millisecond
+	// behindLasts spans several files, between which the writer seems to have caught up.
+	behindLasts = time.Second
 )
 
 // AtLevel lets the store use the formats of a feature level from now on.
@@ -37,11 +39,15 @@ func (s *Store) compression() packs.Compression {
 	switch {
 	case Pace(s.queue.pace.Load()) == Plain:
 		return packs.Uncompressed
-	case s.cpu.busy() || s.Overfull():
+	case s.cpu.busy() || s.Overfull() || s.wasBehind():
 		return packs.S2
 	}
 	return packs.Zstd
 }
+
+// wasBehind reports whether unwritten packs have recently kept memory above its budget. The process may
+// then use few cores only because other programs have the rest.
+func (s *Store) wasBehind() bool { return time.Since(time.Unix(0, s.behindAt.Load())) < behindLasts }
 
 // cpuLoad measures the recent CPU usage of the process.
 type cpuLoad struct {

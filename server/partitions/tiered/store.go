@@ -50,8 +50,9 @@ type Store struct {
 	lastSource atomic.Uint64 // the node that sent the last fetched pack
 	serving    chan struct{} // has a token for each disk read for another node; further ones wait
 
-	aligned atomic.Bool // see AtLevel
-	cpu     cpuLoad     // belongs to the goroutine that writes the queue
+	aligned  atomic.Bool  // see AtLevel
+	behindAt atomic.Int64 // when the Packer last hurried the writer, in Unix ns
+	cpu      cpuLoad      // belongs to the goroutine that writes the queue
 
 	loadedTrim atomic.Uint64 // a trimHash that has needed no load since the last log entry, or 0
 
