@@ -17,8 +17,9 @@
 // Adjacent writes for one partition share a slot and a request, a run (run.go).
 //
 // At a command that later ones must wait for, such as EXEC or BLPOP, a pass parses ahead
-// (lookahead.go) and submits the following commands as one request, a sequence. Later
-// commands also wait for one that may take several log entries (stepwise.go).
+// (lookahead.go) and submits the following commands as one request, a sequence. A
+// transaction that arrives whole is one too. Later commands also wait for one that may
+// take several log entries (stepwise.go).
 //
 // With redcon, the parser only validates a request. A guard then passes it to redcon's
 // reader, and redcon's handler dispatches the command that the reader returns. Requests
@@ -50,8 +51,9 @@
 //
 //  5. The limits on argument count, bulk length and total request size are checked as
 //     headers arrive. Memory grows with the bytes received, never with the length that
-//     a header declares. A mapped argument (1 MiB or more, on Linux) is unmapped when
-//     its slot is recycled, so a later read causes a segmentation fault instead of
+//     a header declares alone: a connection's earlier arguments may justify a larger
+//     buffer, of at most 1 MiB. A mapped argument (1 MiB or more, on Linux) is unmapped
+//     when its slot is recycled, so a later read causes a segmentation fault instead of
 //     returning stale bytes.
 //
 //  6. A throttled session parses nothing. A session is throttled while it is blocked,

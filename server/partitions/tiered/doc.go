@@ -1,5 +1,5 @@
 // Package tiered implements tiered storage: it moves cold stream entries from memory to disk, in immutable blocks called packs. The
-// Store writes new packs to files, loads them for readers, and caches recently used ones. The Packer decides which entries to pack,
+// Store writes new packs to files (queue_writer.go), loads them for readers, and caches recently used ones. The Packer decides which entries to pack,
 // and when a pack can be deleted. In a cluster, replicas have the same packs, and fetch missing or damaged ones from each other
 // (peers.go, repair.go). Packs are shared by streams, and are read and cached by the block. The space of deleted
 // blocks is reclaimed by moving the other blocks to new packs (rewrite.go). Writes wait while packing is behind (backpressure.go).
