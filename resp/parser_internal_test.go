@@ -372,8 +372,9 @@ func TestLargeArgumentsSurviveTheReuseOfBuffers(t *testing.T) {
 				r.Fatalf("connection %d has received other requests than it sent", i)
 			}
 		}
-		if shared.trim(); shared.trim() == 0 || shared.chunkBytes != 0 {
-			r.Fatalf("no buffer was pooled, or %d bytes stay in an idle pool", shared.chunkBytes)
+		pooled := shared.chunkBytes
+		if freed := shared.trim() + shared.trim(); freed != int64(pooled) || len(shared.chunks) > 0 {
+			r.Fatalf("an idle pool has freed %d of %d bytes, and keeps %d buffers", freed, pooled, len(shared.chunks))
 		}
 	})
 }
