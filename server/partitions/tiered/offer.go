@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/millrace-io/millrace/internal/pacer"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/storage/packs"
@@ -41,8 +42,22 @@ type offer struct {
 
 // offers holds, for each Raft group, the pack list of the newest snapshot that a leader has announced.
 type offers struct {
-	mu sync.Mutex // guards by and its values; acquired after the store's lock
+	mu sync.Mutex // guards the maps, and the values of by; acquired after the store's lock
 	by map[uint32]*offer
+	// fetching has a lock for each group, so that a new leader's call awaits that of the previous one.
+	fetching map[uint32]syncx.Mutex
+}
+
+func (o *offers) fetchLock(group uint32) syncx.Mutex {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.fetching == nil {
+		o.fetching = map[uint32]syncx.Mutex{}
+	}
+	if _, ok := o.fetching[group]; !ok {
+		o.fetching[group] = syncx.NewMutex()
+	}
+	return o.fetching[group]
 }
 
 func (o *offers) name(k packs.Key) bool {
@@ -192,6 +207,12 @@ func (s *Store) checkSpace(of snapshotOf) error {
 // that no node has, which leaves the follower no worse off than the others.
 func (s *Store) handleFetchFile(ctx context.Context, from mesh.Identity, q fetchRequest) (response fetchResponse, err error) {
 	of := snapshotOf{node: from.Node, group: q.Group, index: q.Index}
+	fetching := s.offers.fetchLock(q.Group)
+	if err := fetching.LockContext(ctx); err != nil {
+		return response, err
+	}
+	defer fetching.Unlock()
+
 	var keys []packs.Key
 	if err := s.checkSpace(of); err != nil {
 		return response, err
@@ -210,7 +231,12 @@ func (s *Store) handleFetchFile(ctx context.Context, from mesh.Identity, q fetch
 	if q.Hurry > 0 {
 		defer s.pacer.Hurry(pacer.PackFetches)()
 	}
-	tried, _, err := s.fetchIntoFile(ctx, keys, of.node, packs.Pace{Job: pacer.PackFetches})
+	arrived := 0 // since the offer, through a previous leader
+	for arrived < len(keys) && s.files.Find(keys[arrived]) != nil {
+		arrived++
+	}
+	tried, _, err := s.fetchIntoFile(ctx, keys[arrived:], of.node, packs.Pace{Job: pacer.PackFetches})
+	tried += arrived
 	if err != nil && ctx.Err() == nil {
 		s.logger.Error("cannot write cold entries fetched from another node to disk", "code", "pack-write-failed", "err", err)
 	}

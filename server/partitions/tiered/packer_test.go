@@ -199,6 +199,27 @@ func TestSweepKeepsPacksWhileASnapshotListsThem(t *testing.T) {
 	})
 }
 
+func TestFollowerFetchesEachPackOnceThoughTheLeaderChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var network rpctest.Network
+		old, follower := withColdEntries(t, network.Add(1)), newNode(t, network.Add(2))
+		follower.peers = []uint64{1}
+		follower.writeDelay.Store(int64(time.Millisecond))
+		names := must.Get(old.store.NamesOf(old.Commands().State()))(t)
+
+		var supplies sync.WaitGroup
+		defer supplies.Wait()
+		supplies.Go(func() { _ = old.store.Supply(t.Context(), 2, 1, old.index, names, true) }) // its offer is replaced
+		synctest.Wait()
+		must.OK(t, old.store.Supply(t.Context(), 2, 1, old.index+1, names, true))
+		supplies.Wait()
+
+		if got, want := follower.store.Stats(), old.store.Stats(); got.Dead > 0 || got.Files > want.Files*3/2 {
+			t.Errorf("the follower has %d bytes of files, of which %d are dead; the leader has %d", got.Files, got.Dead, want.Files)
+		}
+	})
+}
+
 func TestFollowerFetchesThePacksOfASnapshotIfTheyFit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var network rpctest.Network
