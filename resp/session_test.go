@@ -329,11 +329,12 @@ func TestIdleTimeout(t *testing.T) {
 	t.Parallel()
 	l := resp.DefaultLimits()
 	l.Timeout = time.Millisecond
-	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {
+	onBoth(t, resp.Options{}, "", func(t *testing.T, f *fixture) {
 		t.Parallel()
 		blocked := f.dial()
 		blocked.send("block\r\n")
 		f.router.await(func() bool { return len(f.router.waiting) == 1 })
+		f.server.SetLimits(l) // not earlier, or the client could time out before it blocks
 		f.dial().expectClose("")
 		f.awaitClients(1) // a blocked client is not idle
 	})
