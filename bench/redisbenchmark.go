@@ -4,7 +4,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/csv"
 	"fmt"
 	"net"
 	"os/exec"
@@ -36,11 +35,14 @@ func (j *job) redisBenchmark(n, clients, depth int, args ...string) (float64, er
 	if strings.Contains(stderr.String(), "Error") {
 		return 0, fmt.Errorf("redis-benchmark: %s", &stderr) // redis-benchmark prints an error reply and continues
 	}
-	records, err := csv.NewReader(&stdout).ReadAll()
-	if err != nil || len(records) < 2 || len(records[0]) < 2 {
+	// The first column is the command, whose quotes are not escaped. So the columns are counted from the end.
+	const separator = `","`
+	header, rows, _ := strings.Cut(stdout.String(), "\n")
+	numbers, cells := strings.Count(header, separator), strings.Split(rows, separator)
+	if numbers < 2 || len(cells) <= numbers {
 		return 0, fmt.Errorf("redis-benchmark printed %q", stdout.String())
 	}
-	return strconv.ParseFloat(records[len(records)-1][1], 64)
+	return strconv.ParseFloat(cells[len(cells)-numbers], 64)
 }
 
 // expectInt checks that a command replies with the integer want.
