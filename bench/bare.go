@@ -136,7 +136,7 @@ func (b *bareServer) read(fd int32) (commands int, err error) {
 		}
 		return 0, b.watch(client)
 	}
-	rest := b.in[len(b.in):][:256<<10]
+	rest := b.in[len(b.in):][:64<<10]
 	n, _ := unix.Read(int(fd), rest)
 	if n <= 0 {
 		delete(b.star, fd)
