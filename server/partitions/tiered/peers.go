@@ -136,8 +136,7 @@ func (s *Store) fetch(ctx context.Context, k packs.Key, first uint64) (packs.Cop
 // sources returns the nodes to ask for a pack, beginning with first. If that is 0, it begins with the
 // node that sent the last pack, so that a node whose reads hang does not cost a timeout for each pack.
 func (s *Store) sources(first uint64) []uint64 {
-	nodes := s.reachable()
-	slices.Sort(nodes)
+	nodes := slices.Sorted(slices.Values(s.reachable()))
 	if last := s.lastSource.Load(); first == 0 && slices.Contains(nodes, last) {
 		first = last
 	}
