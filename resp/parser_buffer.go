@@ -27,11 +27,14 @@ func (p *parser) wrote(n int) {
 		p.large.n += n
 		return
 	}
+
+	fills := p.w+n == len(p.chunk.buf)
+	staysWide := p.wide && (p.filled || fills)
 	// If a large read filled the buffer, the read of the remainder counts as large too, however short it is. Otherwise the client's
 	// next pipeline would get only the tail of the shared buffer, arrive in two reads, and wait for two log entries.
 	p.bulky = n >= bulky || p.filled && p.bulky
-	p.wide = n > chunkSize-minSpace || p.wide && (p.filled || p.w+n == len(p.chunk.buf))
-	p.filled = p.w+n == len(p.chunk.buf)
+	p.wide = n > chunkSize-minSpace || staysWide
+	p.filled = fills
 	p.w += n
 	if p.common {
 		p.pool.used = p.w

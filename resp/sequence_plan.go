@@ -74,7 +74,9 @@ func (p *sequencePlan) build(first *slot) bool {
 		}
 		sl = last.next
 	}
-	return p.units > 1 || end != first && end.next == nil && p.writes
+
+	onlyTransaction := end != first && end.next == nil
+	return p.units > 1 || (onlyTransaction && p.writes)
 }
 
 // endOfUnit returns the EXEC that belongs to a MULTI, or nil if there is none. Any other request is
