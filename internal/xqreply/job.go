@@ -34,7 +34,9 @@ type Job struct {
 	ID, State        string
 	Attempts         *int64
 	Consumer, Error  string
-	Due, Finished    int64 // Unix ms
+	Type             string // known from the first delivery on, in a group with HISTORY
+	Due, Finished    int64  // Unix ms
+	Started          int64  // of the last attempt, in Unix ms
 	Progress, Result *string
 	ResultDropped    bool
 	Failed           []Attempt // the latest failed attempts, oldest first
@@ -133,6 +135,7 @@ func jobIn(value any) Job {
 	return Job{
 		ID: f.Text("id"), State: f.Text("state"), Attempts: optional[int64](f["attempts"]),
 		Consumer: f.Text("consumer"), Error: f.Text("error"), Due: f.Int("due"), Finished: f.Int("finished"),
+		Type: f.Text("type"), Started: f.Int("started"),
 		Progress: optional[string](f["progress"]), Result: optional[string](f["result"]),
 		ResultDropped: f.Int("result-dropped") == 1, Failed: attemptsIn(f.Slice("earlier-attempts")),
 		DeadID: f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"), Name: f.Text("name"),
