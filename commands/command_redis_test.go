@@ -120,10 +120,10 @@ var argumentDifferences = map[string]string{
 	// With the reference policies of 8.2 and the producers of 8.6.
 	"xadd": "key#0 pure-token:NOMKSTREAM[optional] " + refPolicySketch + " " + idmpSketch + " block[optional](" + trimSketch + ")" +
 		" oneof(pure-token:* string) block[multiple](string string)",
-	// With the limits of 8.10.
+	// With the limits of 8.10, and our own TYPES.
 	"xread": "integer:COUNT[optional] " + readLimitsSketch + " integer:BLOCK[optional] " + streamsSketch,
 	"xreadgroup": "block:GROUP(string string) integer:COUNT[optional] " + readLimitsSketch +
-		" integer:BLOCK[optional] integer:CLAIM[optional] pure-token:NOACK[optional] " + streamsSketch,
+		" integer:BLOCK[optional] integer:CLAIM[optional] pure-token:NOACK[optional] block:TYPES[optional](integer string[multiple]) " + streamsSketch,
 	"xtrim":                   "key#0 block(" + trimSketch + ") " + refPolicySketch,
 	"zrank":                   "key#0 string pure-token:WITHSCORE[optional]",
 	"zrevrank":                "key#0 string pure-token:WITHSCORE[optional]",

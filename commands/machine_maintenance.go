@@ -316,7 +316,7 @@ func addOccurrence(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValu
 		addEntry(c, name, k, s, id, slices.Clone(e.Fields), &trimOptions{}, job)
 		recordName(c, s, e.Name, id)
 		if e.Dedup {
-			recordProducer(c, s, pairOfName(e.Name), id)
+			recordDedup(c, s, e, id)
 		}
 	case !s.Names().Has(open):
 		recordName(c, s, e.Name, open)

@@ -113,6 +113,6 @@ func prefetchRules(pr *Prefetcher, s *keyspace.StreamValue, budget int) {
 		return
 	}
 	for _, group := range s.RuleIndex().All {
-		prefetchStep(pr, s, s.Group([]byte(group)), groupBudget(s, budget), 0)
+		prefetchStep(pr, s, s.Group([]byte(group)), groupBudget(s, budget), 0, nil)
 	}
 }

@@ -43,9 +43,9 @@ func (m *Machine) Wakes(r Request, to []blocking.Wake) []blocking.Wake {
 		s, from := streamOf(k), len(to)
 		if s != nil && s.HasRules() && w.Fields != nil {
 			to = appendRuleWakes(to, wake, s, w.Fields, m.time)
-			wake.Scope = blocking.Unaddressed()
+		} else {
+			to = append(to, wake)
 		}
-		to = append(to, wake)
 		if s.Shard() != nil {
 			to = appendTopicWakes(to, from)
 		}

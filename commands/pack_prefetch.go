@@ -358,10 +358,10 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 		}
 		g.AscendOwner(consumer, from, t.pending(s, o.limit))
 	case !history && g.Rules() != nil:
-		if g.Rules().NextIsOldest() {
+		if g.Rules().NextIsOldest(o.types) {
 			s.Expect(from, streams.PackEntries, readaheadPacks)
 		}
-		prefetchStep(t, s, g, groups.StepBudget, t.deliverable(g, o))
+		prefetchStep(t, s, g, groups.StepBudget, t.deliverable(g, o), o.types)
 	case !history:
 		limit := t.deliverable(g, o)
 		prefetchDue(t, s, g, limit)
@@ -370,7 +370,7 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 }
 
 // prefetchStep prefetches for a group with delivery rules. limit is 0 for maintenance.
-func prefetchStep(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, budget int, limit int64) {
+func prefetchStep(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, budget int, limit int64, types [][]byte) {
 	t.inStep = true
 	if t.checks != nil {
 		budget *= 2 // the prediction is approximate, and must not end before the step does
@@ -378,7 +378,7 @@ func prefetchStep(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, budge
 	if !g.Rules().Paused(t.now) {
 		prefetchDue(t, s, g, limit)
 	}
-	step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: budget, MaxValues: t.values.of(s)}
+	step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: budget, MaxValues: t.values.of(s), Types: types}
 	step.Prefetch(g.Rules(), limit)
 }
 

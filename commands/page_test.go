@@ -251,6 +251,7 @@ XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-schedule
 | ` + "`parked`" + ` | pending jobs that have [failed permanently](../build/queues.md#parked-jobs). The other pending jobs are ready for redelivery |
 | ` + "`backlog` | the unfinished work: `lag` + `pending` - `held` - `parked`; during a pause, `in-flight`" + ` |
 | ` + "`runnable` | the work to scale on: the part of `backlog`" + ` that has a consumer, or would get one if there were enough. It is at least 1 while jobs wait only for a rate, and at most 1 with EXCLUSIVE. On a topic, that holds for each shard |
+| ` + "`runnable-by-type` | a map from the [job type](../build/delivery-rules.md#job-types) to its `runnable`, for the 100 types that have the most. It is empty until a read has named `TYPES`, and counts a new job within a second" + ` |
 | ` + "`lag-blocked` | the part of `lag`" + ` whose values are held back by ORDERBY, KEYLIMIT or KEYRATE |
 | ` + "`oldest-ms`" + ` | the age of the oldest pending job |
 | ` + "`deliveries`, `redeliveries`, `acked`, `dead`" + ` | totals since the group was created |

@@ -22,7 +22,7 @@ const (
 type queueEngine struct{}
 
 func (queueEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply) readReply {
-	if awaitsUpgrade(c, p.g) {
+	if awaitsUpgrade(c, p.g) || o.awaitsSorting(p.g) {
 		return rulesEngine{}.deliver(c, o, p, r)
 	}
 	consumer := seeConsumer(c, p.g, p.key, o.group, o.consumer)
@@ -57,7 +57,8 @@ func (queueEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply)
 
 func (queueEngine) hasWork(c *Call, o readOptions, p groupPosition) bool {
 	_, due := p.g.NextDue(c.Now, c.LeaderSince)
-	return due || awaitsUpgrade(c, p.g) || p.hasNew() && (o.noAck || p.g.Room() > 0) && p.g.Waiting() < groups.MaxWaiting
+	fresh := p.hasNew() && (o.noAck || p.g.Room() > 0) && p.g.Waiting() < groups.MaxWaiting
+	return due || fresh || awaitsUpgrade(c, p.g) || o.awaitsSorting(p.g)
 }
 
 func (queueEngine) nextWork(c *Call, _ readOptions, p groupPosition) int64 {
@@ -117,6 +118,7 @@ func deliverDue(c *Call, r *readReply, o *readOptions, q *queueGroup, consumer g
 			c.appendEntry(cur)
 		}
 		deliverEntry(c, q.Group, e, consumer, c.Now, incrementCount)
+		recordStart(c, q.Group, cur)
 		n++
 	}
 	return n
@@ -164,7 +166,7 @@ func deliverFresh(c *Call, r *readReply, o *readOptions, p *groupPosition, limit
 
 // orderValue identifies the entry's sub-queue; see groups.Policy.ValueOf.
 func orderValue(c *Call, g *groups.Group, cur *streams.Cursor) uint64 {
-	if !hasSubqueues(g) {
+	if !groups.HasSubqueues(g) {
 		return 0
 	}
 	c.scratch = cur.AppendFields(c.scratch[:0])
@@ -172,11 +174,6 @@ func orderValue(c *Call, g *groups.Group, cur *streams.Cursor) uint64 {
 		return g.Policy().StrictValueOf(c.scratch)
 	}
 	return g.Policy().ValueOf(c.scratch)
-}
-
-func hasSubqueues(g *groups.Group) bool {
-	_, sorts := g.Policy().SortedBy()
-	return sorts
 }
 
 // enterEntry makes an entry pending without delivering it. With ORDERBY, the entry may have to wait for earlier ones. ok is false if
@@ -187,5 +184,10 @@ func enterEntry(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID
 	if cur == nil {
 		return p, false
 	}
-	return g.Enter(id, orderValue(c, g, cur)), true
+
+	p = g.Enter(id, orderValue(c, g, cur))
+	if groups.SortsByType(g) {
+		groups.NoteType(g, id, cur.AppendFields(c.scratch[:0]))
+	}
+	return p, true
 }

@@ -179,7 +179,11 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 	if r.expired {
 		q.Tally().Expired++
 	}
-	return finishDead(c, q, p, id)
+	outcome := finishDead(c, q, p, id)
+	if recordsStarts(c, q.Group) {
+		groups.RecordType(q.Group, p.ID, fields)
+	}
+	return outcome
 }
 
 // finishDead removes an entry from the PEL after its dead letter was added.

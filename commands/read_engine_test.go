@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,7 @@ var (
 		"ACKWAIT 900 EXPIRE 500 DEADLETTER 2 {s}.dead",
 		"ACKWAIT 900 ORDERBY k BATCH 3 BACKOFF 100 700", "ACKWAIT 900 FAIRBY k KEYLIMIT 1", "ACKWAIT 900 FAIRBY k KEYRATE 1 500 MAXINFLIGHT 2",
 	}, exclusivePolicies...)
+	typedPolicies = slices.Concat(queuePolicies[:3], rulePolicies[1:4], rulePolicies[5:8], []string{"ACKWAIT 900 ORDERBY k"})
 )
 
 func TestEnginesAgreeWithThemselves(t *testing.T) {
@@ -42,6 +44,8 @@ func TestEnginesAgreeWithThemselves(t *testing.T) {
 		{"ordered queue", feature.Rules - 1, "s", []string{"ACKWAIT 900 ORDERBY k", "ACKWAIT 900 ORDERBY k MAXINFLIGHT 2"}},
 		{"rules", feature.Newest, "s", rulePolicies},
 		{"rules before the upgrade", feature.Rules, "s", rulePolicies},
+		{"rules and types", feature.Newest, "s", typedPolicies},
+		{"types on a topic", feature.Newest, "#0", typedPolicies},
 		{"assignee", feature.Newest, "#0", exclusivePolicies},
 		{"roster", feature.Topics, "#0", exclusivePolicies},
 	} {
@@ -113,7 +117,7 @@ func (w *engineWalk) walk(rng *rand.Rand) {
 		case step%50 == 0:
 			w.log("XQ.SET $ GROUP g " + pick(w.policies...))
 		case n < 6:
-			ids = append(ids, strings.Fields(w.log("XADD $ * job 1 k " + pick("0", "1", "2")))[1])
+			ids = append(ids, strings.Fields(w.log("XADD $ * job 1 k " + pick("0", "1", "2") + pick(" type x", " type y", " type z", "")))[1])
 		case n < 9:
 			w.log("XACK $ g " + id)
 		case n < 11:
@@ -123,7 +127,11 @@ func (w *engineWalk) walk(rng *rand.Rand) {
 		case n < 13 && strings.HasPrefix(w.name, "rules"):
 			w.log(pick("XQ.PAUSE $ g", "XQ.PAUSE $ g 400", "XQ.RESUME $ g"))
 		default:
-			w.check(fmt.Sprintf(read, consumer, pick("COUNT 1", "COUNT 3", "NOACK", "CLAIM 400")), rng.IntN(3) == 0)
+			options := pick("COUNT 1", "COUNT 3", "NOACK", "CLAIM 400")
+			if strings.Contains(w.name, "types") {
+				options += pick(" TYPES 1 x", " TYPES 2 y x", " TYPES 1 y", "")
+			}
+			w.check(fmt.Sprintf(read, consumer, options), rng.IntN(3) == 0)
 		}
 	}
 }

@@ -114,5 +114,5 @@ func (o *readOptions) appendArgs(args [][]byte, keys []int) [][]byte {
 	if o.noAck {
 		part = append(part, []byte("NOACK"))
 	}
-	return appendStreamArgs(append(part, []byte("STREAMS")), args, keys, len(o.keys))
+	return appendStreamArgs(append(o.appendTypes(part), []byte("STREAMS")), args, keys, len(o.keys))
 }

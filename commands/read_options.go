@@ -13,11 +13,12 @@ type readOptions struct {
 	grouped         bool   // GROUP was given
 	group, consumer []byte // may be empty names
 	noAck           bool
-	claim           bool  // CLAIM was given: idle pending entries come first
-	minIdle         int64 // the min-idle-time of CLAIM, in ms
-	limit           int64 // entries per stream, or unlimited
-	maxCount        int64 // entries across all streams, or unlimited
-	maxSize         int64 // approximate size of the reply in bytes, or unlimited
+	claim           bool     // CLAIM was given: idle pending entries come first
+	minIdle         int64    // the min-idle-time of CLAIM, in ms
+	limit           int64    // entries per stream, or unlimited
+	maxCount        int64    // entries across all streams, or unlimited
+	maxSize         int64    // approximate size of the reply in bytes, or unlimited
+	types           [][]byte // nil without TYPES
 	block           bool
 	timeout         time.Duration // 0 means no timeout
 	// ids[i] is the position from which to read the stream keys[i].
@@ -92,6 +93,12 @@ func (o *readOptions) parse(args [][]byte, grouped bool) (err error) {
 			o.noAck = true
 		case more > 0 && EqualFold(args[i], "streams"):
 			return o.parseStreams(args, i+1, grouped)
+		case grouped && EqualFold(args[i], "types"):
+			o.types = typesAfter(args, i)
+			if o.types == nil {
+				return errTypesCount
+			}
+			i += 1 + len(o.types)
 		default:
 			return ErrSyntax
 		}
@@ -169,6 +176,8 @@ func findReadKeys(args [][]byte) []int {
 		case EqualFold(args[i], "noack"):
 		case EqualFold(args[i], "streams"):
 			return firstHalf(i+1, len(args))
+		case EqualFold(args[i], "types") && typesAfter(args, i) != nil:
+			i += 1 + len(typesAfter(args, i))
 		default:
 			return nil
 		}
@@ -189,20 +198,25 @@ func firstHalf(from, to int) []int {
 }
 
 // mayBlock reports whether an XREAD or XREADGROUP has the option BLOCK.
-func mayBlock(args [][]byte) bool {
+func mayBlock(args [][]byte) bool { return findReadOption(args, "block") > 0 }
+
+// findReadOption returns the index of an option of XREAD or XREADGROUP that has a value, or 0.
+func findReadOption(args [][]byte, name string) int {
 	for i := 1; i+1 < len(args); i++ {
 		switch {
-		case EqualFold(args[i], "block"):
-			return true
-		case takesNumber(args[i]):
-			i++
+		case EqualFold(args[i], name):
+			return i
 		case EqualFold(args[i], "group"):
 			i += 2
 		case EqualFold(args[i], "streams"):
-			return false
+			return 0
+		case takesNumber(args[i]):
+			i++
+		case EqualFold(args[i], "types"):
+			i += 1 + len(typesAfter(args, i))
 		}
 	}
-	return false
+	return 0
 }
 
 // takesNumber reports whether a word is an option with one value, other than BLOCK.

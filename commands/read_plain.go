@@ -76,6 +76,7 @@ func deliverNew(c *Call, r *readReply, o *readOptions, p *groupPosition, cur *st
 		last = cur.ID()
 		if !o.noAck {
 			deliverEntry(c, p.g, groups.Pending{ID: last}, consumer, c.Now, incrementCount)
+			recordStart(c, p.g, cur)
 		}
 		n++
 	}

@@ -85,7 +85,7 @@ func TestRetentionKeepsUnfinishedJobs(t *testing.T) {
 			XREADGROUP GROUP h c COUNT 3 NOACK STREAMS jobs >
 			PASS 0
 			XLEN jobs => 5
-			XQ.INFO jobs h => "missed", 0]`,
+			XQ.INFO jobs h => "missed", 0,`,
 		"a full stream within its limits loses nothing": `
 			ALL c
 			XQ.NACK jobs g c FATAL IDS 1 1
@@ -293,7 +293,7 @@ func TestRejectedEntriesNeitherFillAStreamNorCountAsMissed(t *testing.T) {
 		for range 100 {
 			m.expect(t, "XADD jobs * k other")
 		}
-		m.expect(t, `XQ.INFO jobs g => "missed", 0]`)
+		m.expect(t, `XQ.INFO jobs g => "missed", 0,`)
 
 		m.expect(t, "PASS 1000\nXADD jobs * k wanted\nXADD jobs * k other\nXREADGROUP GROUP g c STREAMS jobs > => wanted")
 	}

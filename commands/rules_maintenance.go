@@ -177,8 +177,21 @@ func forgetDeleted(c *Call, s *keyspace.StreamValue, from, to streams.ID) {
 		names = s.RuleIndex().Sorting
 	}
 	for _, name := range names {
-		for _, id := range s.Group([]byte(name)).Rules().Queued(from, to) {
-			s.GroupForWrite([]byte(name)).Rules().Forget(id)
+		g := s.Group([]byte(name))
+		queued, typed := g.Rules().Queued(from, to), g.Rules().Typed(from, to)
+		if len(queued)+len(typed) == 0 {
+			continue
+		}
+
+		g = s.GroupForWrite([]byte(name))
+		for _, id := range queued {
+			g.Rules().Forget(id)
+		}
+		for _, id := range typed {
+			g.Rules().ForgetType(id)
+		}
+		if groups.SortsByType(g) { // the next job of a value may be for other readers
+			signalGroup(c, s.KeyName(), name, g)
 		}
 	}
 }

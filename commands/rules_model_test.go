@@ -14,9 +14,11 @@ type ruleModel struct {
 	now, began int64
 	changes    int
 	served     []modelDelivery
-	passed     map[string][]string // for each value that could deliver, the values that were served before it
+	passed     map[string][]string // for each sub-queue that could deliver, those that were served before it
 	maxValues  int                 // if not 0, ORDERBY looks ahead only until this many values can deliver
 	examined   int                 // the number of jobs up to the newest one that was delivered
+	typed      bool                // a read has named types
+	types      []string            // of the current read; nil for all
 
 	pausedUntil, renewed int64
 	owner                string
@@ -40,6 +42,7 @@ const (
 
 type modelJob struct {
 	id, value string
+	kind      string // its type
 	added     int64
 	done      bool
 	owner     string
@@ -91,6 +94,28 @@ func (m *ruleModel) before(a, b *modelJob) bool {
 func (m *ruleModel) ordered(j *modelJob) bool { return m.sortBy == "ORDERBY" && j.value != "" }
 func (m *ruleModel) delayed(j *modelJob) bool { return j.owner == "" && j.since > m.now }
 func (m *ruleModel) dead(j *modelJob) bool    { return j.count >= modelAttempts || m.expired(j, m.now) }
+
+func (m *ruleModel) sorts() bool { return m.sortBy != "" || m.typed }
+
+// subqueue names the jobs that share a turn with j.
+func (m *ruleModel) subqueue(j *modelJob) string {
+	if m.typed && !m.ordered(j) {
+		return j.value + "/" + j.kind
+	}
+	return j.value
+}
+
+func (m *ruleModel) accepts(j *modelJob) bool {
+	return m.types == nil || slices.Contains(m.types, j.kind)
+}
+
+// reaches reports whether the current read accepts a job, and all that may precede it in its order.
+func (m *ruleModel) reaches(j *modelJob) bool {
+	return m.accepts(j) && !m.any(func(o *modelJob) bool {
+		mayPrecede := m.before(o, j) || o.redriven || j.redriven
+		return m.ordered(j) && o.value == j.value && mayPrecede && !m.accepts(o)
+	})
+}
 
 func (m *ruleModel) timedOut(j *modelJob) bool {
 	return j.owner != "" && max(j.since, m.began)+modelAckWait <= m.now
@@ -152,28 +177,34 @@ func (m *ruleModel) ownObstacle(j *modelJob, batch []*modelJob) string {
 func (m *ruleModel) overtaken(j *modelJob, consumer string, batch []*modelJob) *modelJob {
 	for _, o := range m.open(func(o *modelJob) bool { return o != j && m.obstacle(o, consumer, batch) == "" }) {
 		switch {
-		case m.sortBy == "PRIORITYBY" && o.value > j.value:
+		case m.sortBy == "PRIORITYBY" && o.value > j.value && m.accepts(o):
 			return o
-		case m.sortBy != "" && o.value != j.value, o.redriven, j.redriven:
-		case m.before(o, j) && (m.sortBy != "" || !j.retry && j.owner == ""):
+		case m.sortBy != "" && o.value != j.value, m.typed && !m.ordered(j) && o.kind != j.kind, o.redriven, j.redriven:
+		case m.before(o, j) && (m.sorts() || !j.retry && j.owner == ""):
 			return o
 		}
 	}
 	return nil
 }
 
-// takeTurn returns a value that has waited while j's value was served twice, if there is one.
+// takeTurn returns a sub-queue that has waited while that of j was served twice, by reads that accept both.
 func (m *ruleModel) takeTurn(j *modelJob) (starved string, ok bool) {
 	m.forgetIdleValues()
-	delete(m.passed, j.value)
-	for _, value := range modelValues {
-		if value == j.value || !m.canDeliver(value) || m.sortBy != "FAIRBY" && m.sortBy != "ORDERBY" {
-			continue
+	own := m.subqueue(j)
+	delete(m.passed, own)
+	if m.sortBy != "FAIRBY" && m.sortBy != "ORDERBY" {
+		return "", false
+	}
+
+	waiting := map[string]bool{}
+	for _, o := range m.open(func(o *modelJob) bool { return m.subqueue(o) != own && m.awaitsTurn(o) && m.reaches(o) }) {
+		waiting[m.subqueue(o)] = true
+	}
+	for name := range waiting {
+		if slices.Contains(m.passed[name], own) {
+			return name, true
 		}
-		if slices.Contains(m.passed[value], j.value) {
-			return value, true
-		}
-		m.passed[value] = append(m.passed[value], j.value)
+		m.passed[name] = append(m.passed[name], own)
 	}
 	return "", false
 }
@@ -181,11 +212,9 @@ func (m *ruleModel) takeTurn(j *modelJob) (starved string, ok bool) {
 // modelValues are the values of the field k; "" stands for an entry without it.
 var modelValues = []string{"1", "2", "3", ""}
 
-// canDeliver reports whether a value is waiting for its turn. A job that has timed out counts only once a read has released it.
-func (m *ruleModel) canDeliver(value string) bool {
-	return m.any(func(o *modelJob) bool {
-		return o.value == value && o.owner == "" && m.ownObstacle(o, nil) == "" && m.inLookahead(o)
-	})
+// awaitsTurn reports whether a job needs only its turn. One that has timed out counts only once a read has released it.
+func (m *ruleModel) awaitsTurn(j *modelJob) bool {
+	return j.owner == "" && m.ownObstacle(j, nil) == "" && m.inLookahead(j)
 }
 
 // inLookahead reports whether the group has certainly examined a job.
@@ -194,9 +223,9 @@ func (m *ruleModel) inLookahead(j *modelJob) bool {
 }
 
 func (m *ruleModel) forgetIdleValues() {
-	for value := range m.passed {
-		if !m.canDeliver(value) {
-			delete(m.passed, value)
+	for name := range m.passed {
+		if !m.any(func(j *modelJob) bool { return m.subqueue(j) == name && m.awaitsTurn(j) }) {
+			delete(m.passed, name)
 		}
 	}
 }
@@ -242,12 +271,16 @@ func (m *ruleModel) renew(consumer string) {
 
 // beginRead applies what a read does before it delivers.
 func (m *ruleModel) beginRead(consumer string) {
+	if m.types != nil && !m.typed {
+		m.typed, m.examined = true, 0
+		clear(m.passed)
+	}
 	if m.exclusive && consumer != m.owner && (m.owner == "" || max(m.renewed, m.began)+modelAckWait <= m.now) {
 		m.releaseAll(m.owner)
 		m.owner = consumer
 		m.epoch++
 	}
-	if m.closedTo(consumer) || m.sortBy == "" && !m.exclusive {
+	if m.closedTo(consumer) || !m.sorts() && !m.exclusive {
 		return
 	}
 	late := m.open(m.timedOut)

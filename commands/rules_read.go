@@ -44,7 +44,7 @@ func (h *stepHost) step(budget int) *groups.Step {
 	return &groups.Step{
 		Stream: h.q.s.Stream, Host: h, Now: h.c.Now, Began: h.c.LeaderSince, Budget: max(budget, minStepBudget),
 		Parks: h.c.Level >= feature.ParkedJobs, Records: h.c.Level >= feature.JobRecords, Attempts: h.c.Level >= feature.Attempts,
-		MaxValues:    maxValuesOf(h.c, h.q.s),
+		MaxValues: maxValuesOf(h.c, h.q.s), Starts: h.c.Level >= feature.JobTypes,
 		DropsAborted: h.c.Level >= feature.LostJobs, DropsDeleted: h.c.Level >= feature.DeletedLag,
 		MaxBacklog: maxBacklogOf(h.c), StrictPriorities: h.c.Level < feature.ClampedPriorities,
 	}
@@ -90,6 +90,15 @@ func (rulesEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply)
 		enableRules(c, p.g)
 		rulesChanged(c, p.key, p.s)
 	}
+	if o.awaitsSorting(p.g) {
+		enableRules(c, p.g).SortByType()
+		rulesChanged(c, p.key, p.s)
+		if p.s.Packed().Packs > 0 { // the leader loads cold entries for the next step
+			r.unfinished = true
+			return r
+		}
+	}
+
 	at, rules, before := len(c.Out), p.g.Rules(), *p.g.Tally()
 	r.stream(c, p.key)
 	h := openHeader(&c.Out, o.limit)
@@ -99,13 +108,14 @@ func (rulesEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply)
 	}
 	host := &stepHost{c: c, q: newQueueGroup(p.s, p.g, p.key, p.name), reply: &r, options: &o, shard: newShardRead(c, &p, &r)}
 	step := host.step(groups.StepBudget - c.Cost)
+	step.Types = o.types
 	budget, owned := step.Budget, p.g.PendingOf(consumer)-int(n)
 	n += step.Read(rules, groups.Reader{Consumer: consumer, Limit: o.limit - n, NoAck: o.noAck})
 	c.Cost += budget - step.Budget
 	r.unfinished = r.unfinished || step.Exhausted()
 	if p.g.Tally().Epoch != before.Epoch && p.s.Shard() == nil { // no other reader waits for an assigned shard
 		c.Signal(p.key)
-	} else if step.Budget < budget {
+	} else if step.Budget < budget || (o.noAck && n > 0 && groups.SortsByType(p.g)) {
 		signalGroup(c, string(p.key), string(p.name), p.g) // the step may have released entries for other readers
 	}
 	if n == 0 {
@@ -126,8 +136,8 @@ func (rulesEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply)
 
 func (rulesEngine) hasWork(c *Call, o readOptions, p groupPosition) bool {
 	consumer, _ := p.g.Consumer(o.consumer)
-	step := groups.Step{Stream: p.s.Stream, Now: c.Now, Began: c.LeaderSince, Budget: peekBudget, MaxBacklog: maxBacklogOf(c)}
-	return step.HasWork(p.g.Rules(), groups.Reader{Consumer: consumer, NoAck: o.noAck}) ||
+	step := groups.Step{Stream: p.s.Stream, Now: c.Now, Began: c.LeaderSince, Budget: peekBudget, MaxBacklog: maxBacklogOf(c), Types: o.types}
+	return o.awaitsSorting(p.g) || step.HasWork(p.g.Rules(), groups.Reader{Consumer: consumer, NoAck: o.noAck}) ||
 		o.claim && !p.g.Policy().Queue() && !p.g.Rules().Paused(c.Now) && anyClaim(p.s, p.g, o.minIdle, c.Now)
 }
 
@@ -197,7 +207,7 @@ func skipSet(s *keyspace.StreamValue, from streams.ID, set map[string]*groups.Ru
 }
 
 // A new entry does not wake the blocked readers of all groups. Those of a group with delivery rules are addressed separately, and only if
-// the entry passes the group's filter.
+// the entry passes the group's filter. Readers with TYPES wake only for those.
 
 // readersOf selects the blocked readers that a group with delivery rules can serve.
 func readersOf(name string, g *groups.Group) blocking.Scope {
@@ -209,7 +219,7 @@ func signalScope(c *Call, key string, scope blocking.Scope) {
 	if c.effects == nil {
 		return
 	}
-	const recent = 2 // a pipeline repeats the same few signals
+	const recent = 8 // a pipeline repeats the same few signals
 	signal, ready := blocking.Signal{Key: blocking.Key{DB: c.DBIndex, Name: key}, Scope: scope}, c.effects.Ready
 	if !slices.Contains(ready[max(len(ready)-recent, 0):], signal) {
 		c.effects.Ready = append(ready, signal)
@@ -224,19 +234,32 @@ func signalGroup(c *Call, key, name string, g *groups.Group) {
 
 // signalEntry wakes the blocked readers for a new entry of a stream that has delivery rules.
 func signalEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, fields [][]byte) {
-	signalScope(c, k.Name(), blocking.Unaddressed())
+	jobType := typeToSignal(s, fields)
+	signalScope(c, k.Name(), blocking.Unaddressed().ForType(jobType))
 	s.RuleIndex().Filters.EachMatch(fields, func(name string) {
-		signalScope(c, k.Name(), readersOf(name, s.Group([]byte(name))))
+		signalScope(c, k.Name(), readersOf(name, s.Group([]byte(name))).ForType(jobType))
 	})
 }
 
-// appendRuleWakes appends a copy of wake for each group with delivery rules that can probably deliver a new entry at once.
+// typeToSignal returns the type of a new entry, if a group of the stream may have readers with TYPES.
+func typeToSignal(s *keyspace.StreamValue, fields [][]byte) string {
+	if !s.RuleIndex().ByType {
+		return ""
+	}
+	return string(groups.TypeOf(fields))
+}
+
+// appendRuleWakes appends a copy of wake for each group with delivery rules that can probably deliver a new entry at
+// once, and one for the other waiters.
 func appendRuleWakes(to []blocking.Wake, wake blocking.Wake, s *keyspace.StreamValue, fields [][]byte, now int64) []blocking.Wake {
+	jobType := typeToSignal(s, fields)
 	s.RuleIndex().Filters.EachMatch(fields, func(name string) {
 		if g := s.Group([]byte(name)); g.Rules().Allowance(now) > 0 {
-			wake.Scope = readersOf(name, g)
+			wake.Scope = readersOf(name, g).ForType(jobType)
 			to = append(to, wake)
 		}
 	})
-	return to
+
+	wake.Scope = blocking.Unaddressed().ForType(jobType)
+	return append(to, wake)
 }

@@ -17,6 +17,7 @@ import (
 type ruleWalk struct {
 	ruleModel
 	leader, replica *queueMachine
+	typeSets        [][]string // the TYPES that reads may have
 }
 
 func TestDeliveryRulesAgreeWithModel(t *testing.T) {
@@ -28,11 +29,15 @@ func TestDeliveryRulesAgreeWithModel(t *testing.T) {
 			w.replica.packing(seed, 2).packer.Shared = true
 		}
 		w.ruleModel = ruleModel{ruleSettings: drawRules(t), now: commandstest.CoreTime, passed: map[string][]string{}}
+		w.typeSets = [][]string{nil}
 		if w.exclusive || rapid.Bool().Draw(t, "level 4") { // the model has the EXCLUSIVE of that level
 			w.leader.setLevel(4)
 			w.replica.setLevel(4)
 		} else {
 			w.limitValues(t, rapid.IntRange(0, 3).Draw(t, "max values"))
+			if rapid.IntRange(0, 2).Draw(t, "typed") > 0 {
+				w.typeSets = append(w.typeSets, []string{"yes.a"}, []string{"yes.b"}, []string{"no.a", "yes.b"})
+			}
 		}
 		w.do(t, "XGROUP CREATE s g 0 MKSTREAM")
 		w.do(t, "XQ.SET s %s", maybe(t, "", "MAXLEN 0 ACKED"))
@@ -81,7 +86,8 @@ func (w *ruleWalk) do(t *rapid.T, format string, args ...any) string {
 func (w *ruleWalk) add(t *rapid.T) {
 	for range rapid.IntRange(1, 8).Draw(t, "jobs") {
 		j := &modelJob{value: rapid.SampledFrom(modelValues).Draw(t, "value"), added: w.now}
-		fields := rapid.SampledFrom([]string{"type yes.a", "type no.a", "type yes.b"}).Draw(t, "type")
+		j.kind = rapid.SampledFrom([]string{"yes.a", "no.a", "yes.b"}).Draw(t, "type")
+		fields := "type " + j.kind
 		j.done = w.filtered && strings.Contains(fields, "no")
 		if j.value != "" {
 			fields += " k " + j.value
@@ -107,7 +113,9 @@ func (w *ruleWalk) jobsIn(reply string) (jobs []*modelJob) {
 // read logs the command only if a partition would.
 func (w *ruleWalk) read(t *rapid.T) {
 	consumer, count := modelConsumer.Draw(t, "consumer"), rapid.SampledFrom([]int{3, 1, 100}).Draw(t, "count")
-	line := fmt.Sprintf("XREADGROUP GROUP g %s COUNT %d STREAMS s >", consumer, count)
+	w.types = rapid.SampledFrom(w.typeSets).Draw(t, "types")
+	defer func() { w.types = nil }()
+	line := fmt.Sprintf("XREADGROUP GROUP g %s COUNT %d %s STREAMS s >", consumer, count, w.typesOption())
 	quiet := func() bool { return w.leader.machine.Quiet(w.leader.request(strings.Fields(line)...), w.now) }
 	w.beginRead(consumer)
 	var jobs []*modelJob
@@ -123,7 +131,7 @@ func (w *ruleWalk) read(t *rapid.T) {
 	if len(jobs) == count {
 		return
 	}
-	if left := w.open(func(j *modelJob) bool { return w.obstacle(j, consumer, nil) == "" }); len(left) > 0 {
+	if left := w.open(func(j *modelJob) bool { return w.obstacle(j, consumer, nil) == "" && w.reaches(j) }); len(left) > 0 {
 		t.Fatalf("%s did not deliver %+v", line, left[0])
 	}
 	if w.leader.packer != nil {
@@ -135,9 +143,16 @@ func (w *ruleWalk) read(t *rapid.T) {
 	w.checkWakeup(t, consumer)
 }
 
+func (w *ruleWalk) typesOption() string {
+	if w.types == nil {
+		return ""
+	}
+	return fmt.Sprint("TYPES ", len(w.types), " ", strings.Join(w.types, " "))
+}
+
 // checkWakeup checks that a blocked reader has nothing to do before its next poll.
 func (w *ruleWalk) checkWakeup(t *rapid.T, consumer string) {
-	r := w.leader.request("XREADGROUP", "GROUP", "g", consumer, "BLOCK", "0", "STREAMS", "s", ">")
+	r := w.leader.request(strings.Fields("XREADGROUP GROUP g " + consumer + " BLOCK 0 " + w.typesOption() + " STREAMS s >")...)
 	r.Woken = true
 	_, wait, err := w.leader.machine.Read(r, w.now, false, nil)
 	if err != nil || wait.PollAt <= w.now || !w.leader.machine.Quiet(r, wait.PollAt-1) {
@@ -151,8 +166,11 @@ func (w *ruleWalk) checkDeliveries(t *rapid.T, consumer string, jobs []*modelJob
 		if len(batch) == 0 || len(batch) >= w.batch || batch[0].value != j.value || batch[0].retry || j.retry || !w.ordered(j) {
 			batch = nil
 			if value, starved := w.takeTurn(j); starved {
-				t.Fatalf("%+v was served twice before the value %q", j, value)
+				t.Fatalf("%+v was served twice before the sub-queue %q", j, value)
 			}
+		}
+		if !w.accepts(j) {
+			t.Fatalf("%+v was delivered to a reader of %v", j, w.types)
 		}
 		if rule := w.obstacle(j, consumer, batch); rule != "" {
 			t.Fatalf("%+v was delivered despite: %s", j, rule)
@@ -173,7 +191,7 @@ func (w *ruleWalk) autoClaim(t *rapid.T) {
 			t.Fatalf("%+v was claimed despite: %s", j, rule)
 		}
 		w.deliver(j, consumer)
-		delete(w.passed, j.value)
+		delete(w.passed, w.subqueue(j))
 	}
 }
 
@@ -233,7 +251,7 @@ func (w *ruleWalk) disturb(t *rapid.T) {
 	case 5:
 		for _, match := range deadIDs.FindAllStringSubmatch(w.peek("XRANGE {s}.dead - +"), -1) {
 			j := w.find(match[1])
-			*j = modelJob{id: j.id, value: j.value, redriven: true}
+			*j = modelJob{id: j.id, value: j.value, kind: j.kind, redriven: true}
 		}
 		w.do(t, "XQ.REDRIVE {s}.dead s g - + COUNT 1000")
 	}
@@ -254,7 +272,7 @@ func (w *ruleWalk) checkDeadLetters(t *rapid.T) {
 			t.Fatalf("%+v is a dead letter for the reason %s", j, match[2])
 		}
 		if !j.done {
-			delete(w.passed, j.value) // its sub-queue may have been empty in between
+			delete(w.passed, w.subqueue(j)) // its sub-queue may have been empty in between
 		}
 		j.done = true
 	}

@@ -108,7 +108,8 @@ const Unlimited = unlimited
 // ReadArguments are the arguments of XREAD or XREADGROUP.
 type ReadArguments struct {
 	Group, Consumer          []byte
-	Options                  [][]byte // NOACK and CLAIM
+	Options                  [][]byte // NOACK, CLAIM and TYPES
+	Types                    [][]byte
 	Count, MaxCount, MaxSize int64
 	Block                    bool
 	Timeout                  time.Duration
@@ -126,7 +127,7 @@ func ParseRead(cmd *Command, args [][]byte) (ReadArguments, error) {
 			_, err = readAfter(o.ids[i], nil)
 		}
 	}
-	r := ReadArguments{o.group, o.consumer, nil, o.limit, o.maxCount, o.maxSize, o.block, o.timeout, o.keys, o.ids}
+	r := ReadArguments{o.group, o.consumer, o.appendTypes(nil), o.types, o.limit, o.maxCount, o.maxSize, o.block, o.timeout, o.keys, o.ids}
 	if o.noAck {
 		r.Options = append(r.Options, []byte("NOACK"))
 	}

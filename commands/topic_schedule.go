@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -21,9 +22,10 @@ func (s *span) appendScheduled() error {
 			continue
 		}
 		cron := cmp.Or(e.Cron, &scheduled.Cron{})
-		c.Out = wire.AppendInt(wire.AppendArray(c.Out, 5), int64(shard))
+		c.Out = wire.AppendInt(wire.AppendArray(c.Out, 6), int64(shard))
 		c.Out = wire.AppendInt(wire.AppendInt(c.Out, e.At), e.Every)
 		c.Out = wire.AppendBulkString(wire.AppendBulkString(c.Out, cron.Rule), cron.Zone)
+		c.Out = wire.AppendBulk(c.Out, groups.TypeOf(e.Fields))
 		n++
 	}
 	h.close(&c.Out, '*', n)

@@ -20,7 +20,7 @@ const (
 	SpanReread  = "span.reread"  // group consumer: precedes a read of the consumer's pending entries
 	SpanPending = "span.pending" // group: the shards that have pending entries
 
-	SpanScheduled = "span.scheduled" // name: for each shard that has it, the shard, due time, interval, rule and zone
+	SpanScheduled = "span.scheduled" // name: for each shard that has it, the shard, due time, interval, rule, zone and type
 )
 
 func spanCommands() []*Command {

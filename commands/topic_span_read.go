@@ -26,7 +26,10 @@ func openSpanRead(c *Call) (r spanRead, err error) {
 		return r, err
 	}
 	r.membership, err = membershipOf(c, r.o.group, r.o.consumer)
-	return r, err
+	if err != nil {
+		return r, err
+	}
+	return r, r.o.checkTypes(c, r.policy)
 }
 
 func quietSpanRead(c *Call) bool {
@@ -77,6 +80,7 @@ func (r *spanRead) selectShards() {
 		switch o := &r.state.Outlooks[shard]; {
 		case o.DueAt <= r.c.Now || o.Pending && r.o.claim && !r.policy.Queue():
 			r.flows += int(o.Flows)
+		case o.Unsorted && r.o.types != nil: // even if it is empty, so that it counts its jobs by type without a reader
 		case assignees != nil && (r.state.Owners[shard] != assignees[shard] || len(r.consumer) == 0):
 		case assignees == nil && shard == r.First: // it has the timers that all shards have
 		default:
@@ -163,12 +167,15 @@ func (r *spanRead) takeTurns(reply *readReply, turn topic.Turn) topic.Turn {
 	return turn
 }
 
-// inOrder returns the candidates, beginning with the one whose turn it is. With EXCLUSIVE, the
-// consumers of other shards move the turn, so a consumer begins where it has not read for longest.
+// hasOwnJobs reports whether other consumers of the group may be unable to take the reader's jobs.
+func (r *spanRead) hasOwnJobs() bool { return r.policy.Exclusive || r.o.types != nil }
+
+// inOrder returns the candidates, beginning with the one whose turn it is. With hasOwnJobs, the
+// consumers of other jobs move the turn, so a consumer begins where it has not read for longest.
 func (r *spanRead) inOrder(turn topic.Turn) []uint8 {
 	at, _ := slices.BinarySearch(r.candidates, uint8(turn.Shard))
 	queue := slices.Concat(r.candidates[at:], r.candidates[:at])
-	if !r.policy.Exclusive || len(queue) < 2 {
+	if !r.hasOwnJobs() || len(queue) < 2 {
 		return queue
 	}
 	at = 0
@@ -196,7 +203,7 @@ func (r *spanRead) deliverFrom(shard int, reply *readReply, o *readOptions) {
 	consumer := p.g.CreateConsumer(r.consumer, c.Now)           // join has published the event
 	before := p.g.Tally().Deliveries
 	*reply = r.engineOf(p).deliver(c, *o, p, *reply)
-	if r.policy.Exclusive && p.g.Tally().Deliveries > before {
+	if r.hasOwnJobs() && p.g.Tally().Deliveries > before {
 		p.g.SetActive(consumer, c.Now) // also with NOACK, for inOrder
 	}
 	r.unfinished = r.unfinished || reply.unfinished

@@ -248,7 +248,7 @@ func claimable(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID,
 		}
 		closeJob(s, id)
 		p = (groups.Pending{ID: id})
-		if hasSubqueues(g) {
+		if groups.HasSubqueues(g) {
 			p, _ = enterEntry(c, s, g, id)
 		}
 		p.Count = 1

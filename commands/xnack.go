@@ -154,7 +154,7 @@ func runXNack(c *Call) error {
 		for _, a := range o.ids {
 			id, _ := streams.ParseID(a, 0)
 			if p, ok := o.pending(s, g, id); ok {
-				if _, pending := g.Get(id); !pending && hasSubqueues(g) {
+				if _, pending := g.Get(id); !pending && groups.HasSubqueues(g) {
 					p, _ = enterEntry(c, s, g, id)
 				}
 				closeJob(s, id)

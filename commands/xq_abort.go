@@ -64,7 +64,7 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 	for _, id := range ids {
 		queues := unfinishedIn(c, s, id)
 		for _, name := range queues {
-			s.GroupForWrite([]byte(name)).Abort(id, c.Now)
+			abortIn(c, s, s.GroupForWrite([]byte(name)), id)
 		}
 		aborts := len(queues) > 0 || awaitsFirstWorker(s, id)
 		if aborts {
@@ -81,6 +81,17 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 		c.Notify(EventStream, "xdel", c.Args[1])
 	}
 	return nil
+}
+
+// abortIn cancels a job in one group.
+func abortIn(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID) {
+	g.Abort(id, c.Now)
+	if !recordsStarts(c, g) || s.Lost(id, streams.PackEntries) {
+		return
+	}
+	if at := s.Range(id, id); at.Next() {
+		groups.RecordType(g, id, at.AppendFields(c.scratch[:0]))
+	}
 }
 
 // unfinishedIn returns the names of the work queues that have not finished a job. s may be nil.

@@ -4,9 +4,11 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyed"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -118,7 +120,7 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	if c.Level >= feature.JobRecords {
 		fields += 3
 	}
-	c.Out = wire.AppendMap(c.Out, c.Proto, fields+Yes(c.Level >= feature.Runnable)+Yes(c.Level >= feature.MissedEntries))
+	c.Out = wire.AppendMap(c.Out, c.Proto, fields+Yes(c.Level >= feature.Runnable)+Yes(c.Level >= feature.MissedEntries)+Yes(c.Level >= feature.JobTypes))
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
 	appendIntField(c, "consumers", int64(g.Consumers()))
@@ -154,6 +156,25 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	}
 	if c.Level >= feature.MissedEntries {
 		appendIntField(c, "missed", int64(t.Missed.Total))
+	}
+	if c.Level >= feature.JobTypes {
+		appendField(c, "runnable-by-type")
+		appendTypeBacklogs(c, RunnableByType(g, c.Now))
+	}
+}
+
+// RunnableByType returns the types that have the most runnable jobs.
+func RunnableByType(g *groups.Group, now int64) (all []stats.TypeBacklog) {
+	groups.RunnableByType(g, now, func(jobType string, runnable int64) {
+		all = append(all, stats.TypeBacklog{Type: display.Text(jobType), Runnable: runnable})
+	})
+	return stats.LargestBacklogs(all)
+}
+
+func appendTypeBacklogs(c *Call, types []stats.TypeBacklog) {
+	c.Out = wire.AppendMap(c.Out, c.Proto, len(types))
+	for _, t := range types {
+		appendIntField(c, string(t.Type), t.Runnable)
 	}
 }
 

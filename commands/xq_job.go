@@ -25,8 +25,12 @@ var xqJob = Parsed(Command{
 		"scheduled and not blocked, and with `SINCE` only while it has that revision. At the timeout (0 for none), and in MULTI and scripts, " +
 		"it returns the current state.",
 	Since: "0.6.0", Group: "queue", Complexity: "O(log N) with N the number of entries and records; for a job that waits for others, for each dependency.",
-	Level:       feature.JobRecords,
-	History:     [][2]string{{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."}, {"0.9.0", "Added `BLOCK` with `NAME`, and the fields for attempts and dependencies."}},
+	Level: feature.JobRecords,
+	History: [][2]string{
+		{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."},
+		{"0.9.0", "Added `BLOCK` with `NAME`, and the fields for attempts and dependencies."},
+		{"0.10.0", "Added the `type` and `started` fields."},
+	},
 	Forms:       []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew}},
 	FormerCheck: checkFormerJob,
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "job", Type: "oneof", Args: []Argument{
@@ -249,7 +253,7 @@ func appendJob(b []byte, c *Call, g *groups.Group, j *groups.Job, revision strin
 	if dropped {
 		more++
 	}
-	b = appendJobFields(wire.AppendMap(b, c.Proto, jobFields+1+more+Yes(j.Failed != nil)), c.Proto, g, j)
+	b = appendJobFields(wire.AppendMap(b, c.Proto, countJobFields(j)+1+more), c.Proto, g, j)
 	b = wire.AppendBulkString(b, "revision")
 	if revision == "" {
 		b = wire.AppendNull(b, c.Proto)
@@ -267,8 +271,11 @@ func jobRevision(g *groups.Group, j *groups.Job) string {
 	return fmt.Sprintf("%016x", xxh3.Hash(appendJobFields(make([]byte, 0, 512), wire.RESP2, g, j)))
 }
 
-// jobFields is the number of fields that appendJobFields appends for a job without failed attempts.
-const jobFields = 11
+// countJobFields returns the number of fields that appendJobFields appends.
+func countJobFields(j *groups.Job) int {
+	const always = 11
+	return always + Yes(j.Failed != nil) + Yes(j.Type != "") + Yes(j.Started != 0)
+}
 
 func appendJobFields(b []byte, proto wire.Proto, g *groups.Group, j *groups.Job) []byte {
 	field := func(name string, applies bool) bool {
@@ -304,6 +311,12 @@ func appendJobFields(b []byte, proto wire.Proto, g *groups.Group, j *groups.Job)
 	text("result", j.Result, j.Result != nil)
 	id("dead-id", j.DeadID)
 	id("redriven-as", j.RedrivenAs)
+	if j.Type != "" {
+		text("type", &j.Type, true)
+	}
+	if j.Started != 0 {
+		number("started", j.Started, true)
+	}
 	if j.Failed != nil {
 		b = wire.AppendArray(wire.AppendBulkString(b, "earlier-attempts"), len(j.Failed))
 		for _, a := range j.Failed {

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -14,24 +15,26 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
+// XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] [SAMETYPE] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
 var xqSchedule = ParsedAt(Command{
 	Name: "xq.schedule",
-	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds] | " +
+	Syntax: "XQ.SCHEDULE key name [NX] [ONCE] [DEDUP [EXCEPT id]] [SAMETYPE] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds] | " +
 		"AFTER group count [name ...] [ALWAYS] [IMPORTED count [name id state result ...]]> [EVERY milliseconds [KEEPDUE]] * field value [field value ...]",
 	Summary: "Schedules an entry to be added to a stream, once, repeatedly, or after other jobs. Creates the key if it doesn't exist.",
 	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. `EVERY` must " +
 		"be at least 1000. [`ONCE` and `DEDUP`](../build/jobs.md#repeated-schedules) are like `NX`, but can also return 0 after the job was " +
-		"added. Both exclude `CRON` and `EVERY`. See also [recurring jobs](../build/queues.md#delayed-and-recurring-jobs) and, for `AFTER`, " +
+		"added. Both exclude `CRON` and `EVERY`. With `SAMETYPE`, it fails if the name belongs to a job of another type. " +
+		"See also [recurring jobs](../build/queues.md#delayed-and-recurring-jobs) and, for `AFTER`, " +
 		"[dependencies](../build/fan-out.md#dependencies).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries; with AFTER, for each dependency.",
 	Level:   2,
-	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP`, `EXCEPT` and `AFTER` options."}},
+	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP`, `EXCEPT` and `AFTER` options."}, {"0.10.0", "Added the `SAMETYPE` option."}},
 	Forms: []Form{
 		{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions},
 		{Name: "XQ.SCHEDULE with ONCE", Level: feature.ScheduleOnce, Is: hasOnce},
 		{Name: "XQ.SCHEDULE with DEDUP", Level: feature.ScheduleDedup, Is: hasDedup},
 		{Name: "XQ.SCHEDULE with AFTER", Level: feature.Workflows, Is: hasAfter},
+		{Name: "XQ.SCHEDULE with SAMETYPE", Level: feature.DistinctJobs, Is: hasSameType},
 	},
 	FormerCheck: checkFormerSchedule,
 	Arguments: []Argument{
@@ -40,6 +43,7 @@ var xqSchedule = ParsedAt(Command{
 		{Name: "once", Type: "pure-token", Token: "ONCE", Optional: true, Since: "0.8.0"},
 		{Name: "dedup", Type: "pure-token", Token: "DEDUP", Optional: true, Since: "0.9.0"},
 		{Name: "predecessor", Type: "string", Token: "EXCEPT", Optional: true, Since: "0.9.0"},
+		{Name: "sametype", Type: "pure-token", Token: "SAMETYPE", Optional: true, Since: "0.10.0"},
 		{Name: "time", Type: "oneof", Args: []Argument{
 			{Name: "delay", Type: "integer", Token: "IN"}, {Name: "unix-time-milliseconds", Type: "unix-time", Token: "AT"},
 			{Name: "cron", Type: "block", Since: "0.5.0", Args: []Argument{
@@ -90,7 +94,8 @@ type scheduleOptions struct {
 	scheduled.Entry
 	after            *afterOptions // nil without AFTER
 	onlyNew, keepDue bool
-	once             bool       // implies onlyNew
+	once             bool // implies onlyNew
+	sameType         bool
 	except           streams.ID // the job whose handler schedules its successor; zero without EXCEPT
 	from             int64      // 0 without FROM
 	resolved         []byte     // the value of resolvedOption, or nil
@@ -135,6 +140,8 @@ func checkFormerSchedule(c *Call, args [][]byte) (err error) {
 		_, err = parseScheduleAs(args, 0, feature.ScheduleOnce-1)
 	case c.BelowLevel(feature.ScheduleDedup) && hasDedup(args), c.BelowLevel(feature.Workflows) && hasAfter(args):
 		_, err = parseScheduleAs(args, 0, feature.ScheduleDedup-1)
+	case c.BelowLevel(feature.DistinctJobs) && hasSameType(args):
+		_, err = parseScheduleAs(args, 0, feature.DistinctJobs-1)
 	}
 	return err
 }
@@ -209,6 +216,8 @@ func readScheduleOptions(r *optionReader, now int64, level uint32) (o scheduleOp
 			var err error
 			o.except, err = parseID(r.text())
 			r.invalid = r.invalid || err != nil
+		case level >= feature.DistinctJobs && r.is("sametype"):
+			o.sameType = true
 		case r.is("in"):
 			o.At = r.number(0, math.MaxInt64/2) + now
 		case r.is("at"):
@@ -285,10 +294,10 @@ func prepareSchedule(args [][]byte, now int64) ([][]byte, error) {
 	return slices.Concat(args[:end], [][]byte{[]byte(resolvedOption), resolved}, args[end:]), nil
 }
 
-// prefetchSchedule loads the jobs that ONCE and AFTER look up.
+// prefetchSchedule loads the jobs that ONCE, SAMETYPE and AFTER look up.
 func prefetchSchedule(t *Prefetcher, args [][]byte) {
 	waits := hasAfter(args)
-	if !waits && !hasOnce(args) {
+	if !waits && !hasOnce(args) && !hasSameType(args) {
 		return
 	}
 	s := t.stream(args[1])
@@ -324,7 +333,7 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 	if o.after != nil {
 		return scheduleAfter(c, k, s, &o)
 	}
-	if err := o.checkReplaceable(s); err != nil {
+	if err := cmp.Or(o.checkReplaceable(s), o.checkSameType(c, s)); err != nil {
 		return err
 	}
 	var old *scheduled.Entry

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -11,12 +12,12 @@ import (
 )
 
 // XREADGROUP GROUP group consumer [COUNT n] [MAXCOUNT n] [MAXSIZE bytes] [BLOCK ms] [CLAIM
-// min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]: delivers new entries to a
+// min-idle-time] [NOACK] [TYPES n type...] STREAMS key [key ...] id [id ...]: delivers new entries to a
 // consumer, or returns those that it has not acknowledged.
 // https://redis.io/docs/latest/commands/xreadgroup/
 var xreadgroup = Parsed(Command{
 	Name:    "xreadgroup",
-	Syntax:  "XREADGROUP GROUP group consumer [COUNT count] [MAXCOUNT count] [MAXSIZE bytes] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]",
+	Syntax:  "XREADGROUP GROUP group consumer [COUNT count] [MAXCOUNT count] [MAXSIZE bytes] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] [TYPES count type [type ...]] STREAMS key [key ...] id [id ...]",
 	Summary: "Delivers new entries to a consumer in a group, or returns its pending entries. Can block until an entry is available.",
 	Since:   "5.0.0", Group: "stream",
 	Complexity: "For each stream mentioned: O(M) with M being the number of elements returned.",
@@ -27,13 +28,18 @@ var xreadgroup = Parsed(Command{
 	// With CLAIM, each entry of a stream that is read with > has four elements, even if the command reads pending entries from an
 	// earlier key. Clients that block with CLAIM on the same streams and idle time are woken one at a time, in FIFO order. While
 	// nothing is pending, they poll at most every 10 ms.
-	Differences: readDifferences,
+	Differences: readDifferences + " In a work queue, `TYPES` [selects jobs by their type](../build/delivery-rules.md#job-types). Redis has no such option.",
+	Forms:       []Form{{Name: "XREADGROUP with TYPES", Level: feature.JobTypes, Is: hasTypes}},
+	FormerCheck: checkFormerRead,
 	Arguments: []Argument{
 		{Name: "group-block", Type: "block", Token: "GROUP", Args: []Argument{groupArgument, {Name: "consumer", Type: "string"}}},
 		CountArgument, maxCountArgument, maxSizeArgument,
 		{Name: "milliseconds", Type: "integer", Token: "BLOCK", Optional: true},
 		{Name: "min-idle-time", Type: "integer", Token: "CLAIM", Optional: true, Since: "8.4.0"},
 		{Name: "noack", Type: "pure-token", Token: "NOACK", Optional: true},
+		{Name: "types-block", Type: "block", Token: "TYPES", Optional: true, Args: []Argument{
+			{Name: "numtypes", Type: "integer"}, {Name: "type", Type: "string", Multiple: true},
+		}},
 		streamsArgument,
 	},
 	Arity: -7, Flags: Write | Blocking | MovableKeys,
@@ -79,6 +85,9 @@ func runXReadGroup(c *Call, o readOptions) error {
 		if err != nil {
 			return err
 		}
+		if err := o.checkTypes(c, p.g.Policy()); err != nil {
+			return err
+		}
 		if c.Level >= feature.Spans && !p.history && isAssigned(p.s, p.g) {
 			return ErrNeedsSpans
 		}
@@ -102,6 +111,7 @@ func blockOrReplyNull(c *Call, o *readOptions, unfinished bool) bool {
 	}
 	c.Wait = o.wait(c.DBIndex)
 	c.Wait.Group, c.Wait.Unfinished = string(o.group), !o.block
+	c.Wait.Types = blocking.NewTypeSet(o.types)
 	if unfinished {
 		c.Wait.Claim, c.Wait.PollAt, c.Wait.Continues = true, atOnce, true
 	}
@@ -217,7 +227,7 @@ func quietXReadGroup(c *Call, o readOptions) bool {
 			return true
 		}
 		_, history, err := parseGroupID(o.ids[i])
-		if err != nil {
+		if err != nil || o.checkTypes(c, g.Policy()) != nil {
 			return true
 		}
 		_, ok := g.Consumer(o.consumer)

@@ -86,7 +86,7 @@ func (r *Rules) Claimed(id streams.ID, now int64) {
 	r.countDeliveries(now, 1)
 	r.Reclaimed(id)
 	if s := r.g.subs; s != nil {
-		value, _, _ := s.valueOf(id)
-		s.served(value, now)
+		of, _, _ := s.classOf(id)
+		s.served(of, now)
 	}
 }

@@ -85,10 +85,10 @@ func ObstacleOf(g *Group, s *streams.Stream, now int64) Obstacle {
 	case g.Room() == 0:
 		return ByMaxInFlight
 	case r == nil || r.rebuilding():
-	case r.exclusive() && r.awaitsFlight(r.peek()):
+	case r.exclusive() && r.awaitsFlight(r.peek(nil)):
 		return ByInFlight
 	case subs != nil:
-		if subs.turns.rows == 0 && r.ahead.queued.rows+subs.unowned.rows > 0 && !g.last.Less(s.LastPacked()) { // else it is still sorting
+		if subs.turns.rows == 0 && r.ahead.queued.rows+subs.unownedEntries() > 0 && !g.last.Less(s.LastPacked()) { // else it is still sorting
 			return ByKeyLimits
 		}
 	case g.Policy().Exclusive:
@@ -100,15 +100,15 @@ func ObstacleOf(g *Group, s *streams.Stream, now int64) Obstacle {
 }
 
 // NextIsOldest reports whether the next delivery overtakes no queued entry. Read-ahead from the
-// last-delivered ID is useful only if that is common.
-func (r *Rules) NextIsOldest() bool {
+// last-delivered ID is useful only if that is common. types is as in Step.
+func (r *Rules) NextIsOldest(types [][]byte) bool {
 	oldest, ok := r.OldestQueued()
-	return !ok || r.peek().ID == oldest
+	return !ok || r.peek(types).ID == oldest
 }
 
 // peek returns the next entry of a group with EXCLUSIVE or sub-queues.
-func (r *Rules) peek() candidate {
-	if c, ok := (&Step{r: r, g: r.g}).nextExamined(); ok {
+func (r *Rules) peek(types [][]byte) candidate {
+	if c, ok := (&Step{r: r, g: r.g, Types: types}).nextExamined(); ok {
 		return c
 	}
 	return candidate{source: inStream}
@@ -127,16 +127,28 @@ type Backlog struct {
 
 // LongestBacklogs returns the n longest sub-queues, longest first. It visits every sub-queue.
 func (r *Rules) LongestBacklogs(n int) (top []Backlog) {
-	if r == nil || r.g.subs == nil || n <= 0 {
+	if r == nil || n <= 0 {
 		return nil
 	}
+	if _, sorts := r.g.Policy().SortedBy(); !sorts {
+		return nil
+	}
+
 	s := r.g.subs
+	var parts []*subqueue
 	s.ascend(0, func(q *subqueue) bool {
-		entries := int(q.unowned+q.delayed) + s.queued(q)
+		parts = s.withLanes(parts[:0], q)
+		entries, longest := int(q.delayed), q
+		for _, part := range parts {
+			entries += int(part.unowned) + s.queued(part)
+			if s.empty(longest) || s.queued(part) > s.queued(longest) {
+				longest = part
+			}
+		}
 		if len(top) == n && entries <= top[n-1].Entries {
 			return true
 		}
-		if next, ok := s.head(q); ok {
+		if next, ok := s.head(longest); ok {
 			top = append(top, Backlog{Next: next.ID, Shared: q.value == 0, Entries: entries, InFlight: int(q.inFlight), value: q.value})
 			slices.SortStableFunc(top, func(a, b Backlog) int { return cmp.Compare(b.Entries, a.Entries) })
 			top = top[:min(len(top), n)]

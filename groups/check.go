@@ -24,7 +24,7 @@ func (g *Group) Check() error {
 	if err := g.checkRows(); err != nil {
 		return err
 	}
-	return errors.Join(g.consumers.check(), g.rules.check(), g.checkRecords())
+	return errors.Join(g.consumers.check(), g.rules.check(), g.checkRecords(), g.checkTypes())
 }
 
 // check verifies invariants 12 and 13 in doc.go. It visits every sub-queue.
@@ -42,15 +42,10 @@ func (r *Rules) check() (err error) {
 		return fmt.Errorf("invariant 12: %d of %d pending entries are in sub-queues, and the next turn is %d", s.values.rows, g.Len(), s.nextTurn)
 	}
 	queued, blocked := 0, 0
-	s.ascend(0, func(q *subqueue) bool {
-		want := uint64(firstTurn)
+	s.ascendWithLanes(func(q *subqueue) bool {
+		want := s.allowedTurn(q)
 		queued += s.queued(q)
 		blocked += s.blockedIn(q)
-		if s.full(q) || s.empty(q) {
-			want = noTurn
-		} else if s.overRate(q) {
-			want = throttledTurn
-		}
 		if _, waits, _ := s.firstUnowned(q); waits && !s.taken(q) || q.value < s.recheckFrom && min(q.turn, firstTurn) != want {
 			err = fmt.Errorf("invariant 12: sub-queue %+v", q)
 		}

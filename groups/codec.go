@@ -16,13 +16,13 @@ const (
 	formatUpgraded = 4
 	formatRecords  = 5
 	formatAttempts = 6
-	formatMissed   = 7
+	formatTypes    = 7
 )
 
 // formatLevels has the feature level of each version.
 var formatLevels = [...]uint32{
 	formatPlain: feature.First, formatQueue: feature.Queues, formatRules: feature.Rules, formatUpgraded: feature.UpgradedRules,
-	formatRecords: feature.JobRecords, formatAttempts: feature.Attempts, formatMissed: feature.MissedEntries,
+	formatRecords: feature.JobRecords, formatAttempts: feature.Attempts, formatTypes: feature.JobTypes,
 }
 
 // Kinds of blocks.
@@ -47,8 +47,8 @@ func (g *Group) NeedsLevel2() bool {
 // format returns the lowest version that can represent the group.
 func (g *Group) format() byte {
 	switch {
-	case g.tally.Missed != Missed{}:
-		return formatMissed
+	case g.tally.Missed != Missed{} || g.hasTypes():
+		return formatTypes
 	case g.records.attemptsSize() > 0:
 		return formatAttempts
 	case g.Policy().History|g.Policy().HistoryBytes != 0 || g.records.count() > 0:
@@ -67,7 +67,7 @@ func (g *Group) format() byte {
 func Level(g *Group) uint32 { return formatLevels[g.format()] }
 
 // laterFields returns the fields of a header that versions after formatQueue add, in encoding order.
-func laterFields(version byte, t *Tally, p *Policy, hasRules *bool) (all []any) {
+func laterFields(version byte, t *Tally, p *Policy, hasRules *bool, types *typeHeader) (all []any) {
 	if version >= formatRules {
 		all = append(all, &t.Skipped, &t.Expired, &t.Epoch, &p.Filter, &p.Fair, &p.FairBy, &p.Prioritized, &p.PriorityBy, &p.Batch,
 			&p.KeyLimit, &p.Rate.Count, &p.Rate.Window, &p.KeyRate.Count, &p.KeyRate.Window, &p.Expire, &p.Exclusive, hasRules)
@@ -75,8 +75,8 @@ func laterFields(version byte, t *Tally, p *Policy, hasRules *bool) (all []any) 
 	if version >= formatRecords {
 		all = append(all, &p.History, &p.HistoryBytes)
 	}
-	if version >= formatMissed {
-		all = append(all, &t.Missed.Total, &t.Missed.Recent, &t.Missed.At)
+	if version >= formatTypes {
+		all = append(all, &t.Missed.Total, &t.Missed.Recent, &t.Missed.At, &types.sorts, &types.names)
 	}
 	return all
 }
@@ -98,7 +98,7 @@ func (g *Group) AppendHeader(b []byte) []byte {
 			b = binary.AppendVarint(b, g.seen)
 		}
 	}
-	b = appendFields(b, laterFields(version, &g.tally, g.Policy(), new(g.rules != nil)))
+	b = appendFields(b, laterFields(version, &g.tally, g.Policy(), new(g.rules != nil), new(g.typeHeader())))
 	if version >= formatRecords {
 		b = g.records.appendHeader(b)
 	}
@@ -111,6 +111,9 @@ func (g *Group) ForEachBlock(fn func(block []byte) error) error {
 		return err
 	}
 	if err := eachBlock(pendingBlock, &g.pel.byID, appendPending, fn); err != nil {
+		return err
+	}
+	if err := g.types.eachBlock(fn); err != nil {
 		return err
 	}
 	if err := g.eachRulesBlock(fn); err != nil {

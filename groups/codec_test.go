@@ -95,8 +95,8 @@ func queueSample() *groups.Group {
 	return g
 }
 
-func missedSample() *groups.Group {
-	g := sample()
+func missedAndTypesSample() *groups.Group {
+	g := typedStepper().g
 	g.Tally().Missed = groups.Missed{Total: 300, Recent: 7, At: 1_700_000_000_000}
 	return g
 }
@@ -106,7 +106,7 @@ func TestGolden(t *testing.T) {
 	for path, g := range map[string]*groups.Group{
 		"testdata/group_v1.golden": sample(), "testdata/group_v2.golden": queueSample(), "testdata/group_v3.golden": sampleStepper().g,
 		"testdata/group_v4.golden": upgradedStepper().g, "testdata/group_v6.golden": attemptsSample(),
-		"testdata/group_v7.golden": missedSample(),
+		"testdata/group_v7.golden": missedAndTypesSample(),
 	} {
 		t.Run(path, func(t *testing.T) { compareGolden(t, path, g) })
 	}

@@ -27,13 +27,32 @@
 // is served, and its sub-queue gets a new turn after all others of its rank. Only priorities differ in rank.
 // ORDERBY is correct with any prefix of the backlog, so Step.MaxValues can limit its memory.
 //
+// # Delivery by type
+//
+// The first read that names types calls Rules.SortByType, which also gives sub-queues to a queue that has none.
+// Until then a group stores no type for its deliveries. Each entry then has a class: its value, and its interned type (job_types.go).
+//
+//   - An ORDERBY value keeps one sub-queue for all types, because it has one order. Its turn is filed under the type
+//     of its next entry, and moves when that changes. A batch ends at a type that the reader does not accept.
+//   - Any other value has a lane for each type (lanes.go), with a turn of its own. With one turn for the value, each
+//     delivery to a fast service would move it back, and a slow service would never reach its jobs.
+//     The sub-queue of the value keeps the jobs without a type, and counts KEYLIMIT and KEYRATE for all lanes.
+//
+// A read takes the lowest turn that is filed under one of its types, or under none (step_types.go). So its cost depends
+// on the number of its own types, and not on the jobs of others. Only those turns count toward Step.MaxValues.
+// For example, with ORDERBY and the entries a1 (key k), b2 (key k) and b3 (no key), k is filed under a, and the lane of
+// b3 under b. A reader of b receives b3. It receives b2 once a reader of a has finished a1.
+//
+// # Older behavior
+//
 // New code calls Rules.Upgrade after it has set a policy. Without that call, a group keeps the behavior of release 0.4.0 (legacy.go).
 //
 // # Records of jobs
 //
 // JobLister.Job derives the state of an unfinished job from the PEL and the group's position. Records add what those cannot tell: the
 // last error and the progress of pending jobs and, with Policy.History, finished jobs and the names of their schedules (records.go).
-// They also list a job's last failed attempts (attempts.go), which are dropped first at the limit.
+// They also list a job's last failed attempts (attempts.go), which are dropped first at the limit. A history has each job's
+// type, and the start of its last attempt (starts.go).
 // Ack leaves no record; Finish, FinishDead and Abort do. Any record can be dropped without changing a delivery.
 // JobLister lists one state without visiting the others, through indexes that snapshots do not store (job_list.go).
 //
@@ -72,6 +91,9 @@
 //
 //  14. Only a work queue has records. An aborted entry is in flight. Any other pending entry has no record as a finished job.
 //
+//  15. Each type counts the rows that refer to it, and only a type without rows loses its ID. Once the rebuild has finished, each
+//     turn of a group that sorts by type is filed under the type of its next entry. A value with lanes has a sub-queue.
+//
 // Check verifies all invariants except 9, which would require the stream, and 11.
 //
 // An unowned entry can be held (delayed) until it is due. Its time row is then in a separate table, held, instead of byTime. An entry
@@ -83,7 +105,7 @@
 // are varints; s marks signed (zigzag) ones. Equal states produce equal blocks.
 //
 //	header:    version (byte, 1; 2 for work queues; 3 for delivery rules; 4 for upgraded rules or parked
-//	           entries; 5 for records; 6 for attempts; 7 for missed entries),
+//	           entries; 5 for records; 6 for attempts; 7 for missed entries and types),
 //	           last-delivered ms, seq, entries-read s, next order,
 //	           next consumer, number of consumers, number of pending entries
 //	           version 2 continues: deliveries, redeliveries, acked, dead; ackwait, first and
@@ -97,7 +119,7 @@
 //	           version 5 has, before Rules.fields: history, historybytes, the number of records,
 //	           and unless that is 0, the ID at which the check of names continues
 //	           version 7 has, after historybytes: the total of missed entries, the recent ones,
-//	           and the time of the last
+//	           the time of the last, whether the group sorts by type, and the number of types
 //	consumers: kind (byte, 1), then each: length of the name, name, ID, seen time s, active time s
 //	pending:   kind (byte, 2), then each: ms delta, seq (a delta if the ms is unchanged), owner,
 //	           time delta s, count s, order delta s; deltas are relative to the previous entry,
@@ -105,13 +127,15 @@
 //	           (from version 2), which is 2^63-2 if it is parked (version 4)
 //	values:    kind (byte, 3), then for each entry with an ORDERBY value: ms delta, seq,
 //	           hash of the value (8 bytes); not with Rules
+//	types:     kind (byte, 20), then the length-prefixed names, by ID from 1
 //	rules:     kind (byte, 4 to 11, see Rules.stored), then for each row of that table, each
-//	           column as a delta s from the previous row of the block
+//	           column as a delta s from the previous row of the block; kinds 4, 9 and 11 have
+//	           a column for the type only in version 7
 //	records:   kind (byte, 12 for aborted and 13 for finished jobs), then rows as for rules; or
 //	           kind (byte, 14 for pending jobs, 15 for finished jobs, 16 for names), then for
 //	           each job the fields that detail.fields lists. In version 6, kinds 17 and 18 have the
 //	           attempts of pending and finished jobs as that text: for each, the time s, and the
-//	           length-prefixed consumer and error
+//	           length-prefixed consumer and error. In version 7, kind 19 has the rows of records.started
 //
 // The JobNames of a stream have a block for each name, by ID: ms, seq and the length-prefixed name. The first block continues with the
 // ID at which the check of names continues.

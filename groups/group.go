@@ -23,7 +23,8 @@ type Group struct {
 	tally       Tally
 	seen        int64      // when any consumer was last seen, in Unix ms; see Seen
 	freeAt      int64      // earliest time at which an idle consumer may be deleted; see TakeFree
-	subs        *subqueues // nil without ORDERBY, FAIRBY and PRIORITYBY
+	subs        *subqueues // nil without ORDERBY, FAIRBY and PRIORITYBY, unless the group sorts by type
+	types       *jobTypes  // nil before the first one
 	rules       *Rules
 	records     *records // nil before the first one
 	observer    Observer
@@ -50,7 +51,7 @@ func (g *Group) Clone() *Group {
 	c.pel = g.pel.clone()
 	c.consumers = g.consumers.clone()
 	c.subs, c.rules = g.subs.clone(&c), g.rules.clone(&c)
-	c.records, c.observer = g.records.clone(), nil
+	c.records, c.types, c.observer = g.records.clone(), g.types.clone(), nil
 	c.skip, c.runs = g.skip.clone(), g.runs.clone()
 	if g.load != nil {
 		c.load = new(*g.load)
@@ -74,6 +75,7 @@ func (g *Group) SetLastID(id streams.ID) {
 		g.entriesRead = g.EntriesRead()
 		r.ahead = newLookahead()
 		r.clearQueued()
+		g.editEachType(func(t *jobType) { t.queued = 0 })
 	}
 }
 
@@ -92,7 +94,7 @@ func (g *Group) SetEntriesRead(n int64) { g.entriesRead = max(n, unknown) }
 // Bytes returns the memory used by the group, in O(1).
 func (g *Group) Bytes() int64 {
 	return groupOverhead + g.pel.byID.bytes + g.pel.byOwner.bytes + g.pel.byTime.bytes + g.pel.held.bytes + g.pel.unowned.bytes +
-		g.consumers.bytes + g.policy.bytes() + g.subs.bytes() + g.rules.bytes() + g.records.memory()
+		g.consumers.bytes + g.policy.bytes() + g.subs.bytes() + g.rules.bytes() + g.records.memory() + g.types.bytes()
 }
 
 // Len returns the number of pending entries, including unowned ones.
@@ -117,10 +119,10 @@ func (g *Group) Get(id streams.ID) (Pending, bool) {
 //
 // The owner must be NoOwner or a consumer of the group. Otherwise Put panics before it changes anything, because no command could
 // reach an entry of a missing consumer.
-func (g *Group) Put(p Pending) { g.put(p, 0, noDelivery) }
+func (g *Group) Put(p Pending) { g.put(p, class{}, noDelivery) }
 
-// put implements Put. value selects the sub-queue of an entry that is not pending yet.
-func (g *Group) put(p Pending, value uint64, how delivery) {
+// put implements Put. of selects the sub-queue of an entry that is not pending yet.
+func (g *Group) put(p Pending, of class, how delivery) {
 	if p.Owner == NoOwner {
 		p.Time = 0
 	} else {
@@ -146,7 +148,7 @@ func (g *Group) put(p Pending, value uint64, how delivery) {
 	if g.rules != nil {
 		g.rules.indexExpiry(p)
 		if queued, ok := g.rules.dequeue(p.ID); ok && !g.rules.ahead.resort.awaits(p.ID) {
-			value = queued
+			of = queued
 		}
 	}
 	switch {
@@ -154,7 +156,7 @@ func (g *Group) put(p Pending, value uint64, how delivery) {
 	case replaced:
 		g.subs.replaced(old.pending(), p, how)
 	default:
-		g.subs.inserted(p, value, how)
+		g.subs.inserted(p, of, how)
 	}
 	if replaced && p.Owner == NoOwner && ConsumerID(old[idOwner]) != NoOwner {
 		g.rules.releaseLater(old.pending())
@@ -167,7 +169,7 @@ func (g *Group) put(p Pending, value uint64, how delivery) {
 // Ack removes the pending entry with this ID, whichever consumer owns it. It returns false if there is no such entry.
 func (g *Group) Ack(id streams.ID) bool {
 	_, ok := g.removePending(id)
-	g.records.removed(id)
+	g.recordRemoval(id)
 	return ok
 }
 

@@ -43,6 +43,10 @@ type Job struct {
 	Deadline int64 // when a running job times out
 	Finished int64
 
+	// A history records these from the first delivery on.
+	Type    string
+	Started int64 // when the last attempt began
+
 	Failed []Attempt // the latest failed attempts, oldest first
 
 	Error            string
@@ -113,6 +117,7 @@ func (g *Group) pendingJob(p Pending, now, began int64) Job {
 	d := g.detailOf(p.ID)
 	j := Job{ID: p.ID, State: g.stateOf(p, now, began), Attempts: g.attempts(p), Error: d.err, Progress: d.optionalText()}
 	j.Failed = FailedAttempts(g, p.ID)
+	j.Type, j.Started = g.startOf(p.ID)
 	if j.State == JobRunning {
 		j.Consumer, j.Deadline = p.Owner, g.deadlineOf(p, began)
 	} else if p.Owner != NoOwner {
@@ -199,6 +204,10 @@ func (g *Group) finishedJob(id streams.ID, now int64) Job {
 		ID: id, State: JobState(job[finishedState]), Attempts: unordered(job[finishedAttempts]), Finished: r.time(job[finishedTime]),
 		Error: d.err, Result: d.optionalText(), ResultDropped: !d.hasText && d.text == droppedResult, DeadID: d.deadID, RedrivenAs: d.redrivenAs,
 		Failed: r.attemptsOfFinished.attempts(id), Discarded: d.attempts == discardedJob,
+	}
+	j.Type, j.Started = g.startOf(id)
+	if j.Attempts == 0 {
+		j.Started = 0
 	}
 	if owner := ConsumerID(job[finishedOwner]); g.consumers.get(owner) != nil {
 		j.Consumer = owner

@@ -65,7 +65,7 @@ func (g *Group) Finish(id streams.ID, now int64, result []byte) bool {
 	if ok && g.Policy().History > 0 {
 		g.recordFinished(p, JobDone, now, detail{id: id, text: string(result), hasText: result != nil})
 	}
-	g.records.removed(id)
+	g.records.dropPending(id)
 	return ok
 }
 
@@ -186,20 +186,29 @@ func (g *Group) refundBatch(aborted Pending) {
 
 // recordPut is called after an entry has become pending, or has replaced old.
 func (g *Group) recordPut(old, p Pending, replaced bool) {
-	switch r := g.records; {
+	switch {
 	case !replaced:
-		r.dropFinished(p.ID)
+		g.dropFinished(p.ID)
 	case p.Owner == NoOwner:
 		if g.Aborted(p.ID) {
 			g.Ack(p.ID)
 		}
 	case p.Owner != old.Owner || p.Count > old.Count:
 		g.ClearProgress(p.ID)
+		g.restart(p)
 	}
 }
 
-// removed is called after an entry has left the PEL.
-func (r *records) removed(id streams.ID) {
+// recordRemoval is called after an entry has left the PEL.
+func (g *Group) recordRemoval(id streams.ID) {
+	g.records.dropPending(id)
+	if r := g.records; r != nil && r.started.rows > 0 && !HasFinished(g, id) {
+		g.dropStart(id)
+	}
+}
+
+// dropPending drops the records that only a pending entry has.
+func (r *records) dropPending(id streams.ID) {
 	if r == nil {
 		return
 	}

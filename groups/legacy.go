@@ -100,7 +100,7 @@ func (s *subqueues) addValues(d *decode.Reader) error {
 		if !pending || value == 0 || value > maxValue || any && !last.id(0).Less(id) {
 			return corrupt("value %d of entry %s", value, id)
 		}
-		s.inserted(p, value, noDelivery)
+		s.inserted(p, class{value: value}, noDelivery)
 	}
 	return nil
 }

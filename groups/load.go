@@ -25,6 +25,7 @@ type loader struct {
 	lastRow   row
 	anyRow    bool
 	version   byte
+	types     uint64 // number of types still to be added
 	ruleRows  uint64 // number of rows still to be added to the Rules
 	records   uint64 // number of records still to be added
 	lastKind  byte   // the kind of block and the key of the last such row or record
@@ -53,12 +54,17 @@ func NewFromHeader(b []byte) (*Group, error) {
 		}
 	}
 	hasRules := false
-	readFields(&d, laterFields(version, &tally, &policy, &hasRules))
+	var types typeHeader
+	readFields(&d, laterFields(version, &tally, &policy, &hasRules, &types))
+	load.types = types.names
 	g := New(last, entriesRead)
 	g.tally, g.seen = tally, seen
 	g.SetPolicy(policy)
 	if version >= formatRecords {
 		load.records = g.readRecordsHeader(&d)
+	}
+	if types.sorts && hasRules {
+		g.EnableRules().SortByType()
 	}
 	if hasRules {
 		readFields(&d, g.EnableRules().fields(&load.ruleRows, version))
@@ -72,6 +78,8 @@ func NewFromHeader(b []byte) (*Group, error) {
 		return nil, corrupt("next consumer %d", nextConsumer)
 	case hasRules && !policy.validRules():
 		return nil, corrupt("policy %+v", policy)
+	case types.sorts && !(g.rules.isUpgraded() && policy.allowsTypes()):
+		return nil, corrupt("types with the policy %+v", policy)
 	}
 	g.nextOrder, g.consumers.next, g.load = nextOrder, ConsumerID(nextConsumer), &load
 	return g, nil
@@ -93,6 +101,9 @@ func (g *Group) AddBlock(b []byte) error {
 	case kind == pendingBlock:
 		return g.addPending(&d)
 	case g.load.consumers > 0 || g.load.pending > 0:
+	case kind == typesBlock:
+		return g.addTypes(&d)
+	case g.load.types > 0:
 	case kind >= abortedBlock && g.records != nil:
 		return g.addRecords(kind, &d)
 	case g.rules != nil:
@@ -108,8 +119,8 @@ func (g *Group) Complete() error {
 	if l := g.load; l != nil && (l.consumers > 0 || l.pending > 0) {
 		return corrupt("%d consumers and %d pending entries are missing", l.consumers, l.pending)
 	}
-	if l := g.load; l != nil && (l.ruleRows > 0 || l.records > 0) {
-		return corrupt("%d rows of the delivery rules and %d records are missing", l.ruleRows, l.records)
+	if l := g.load; l != nil && l.types|l.ruleRows|l.records != 0 {
+		return corrupt("%d types, %d rows of the delivery rules and %d records are missing", l.types, l.ruleRows, l.records)
 	}
 	if l := g.load; l != nil && g.format() != l.version && max(g.format(), l.version) >= formatUpgraded {
 		return corrupt("format version %d does not fit the contents", l.version)

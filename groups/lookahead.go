@@ -5,13 +5,24 @@ import "github.com/millrace-io/millrace/streams"
 // lookahead holds the entries that a group has examined, but not delivered. Sub-queues deliver them out of order, so the last-delivered
 // ID stays at floor while Group.last advances. An entry between the two that is in neither table has been delivered, or is pending.
 type lookahead struct {
-	queued table // ID -> value
+	queued table // ID -> value, type
 	// skipped maps the last ID of each run of entries that the filter has rejected to the first. They are examined again if the filter
 	// changes before floor has passed them.
 	skipped table
 	floor   streams.ID // below all rows; meaningless if there are none
 	// After a change of the settings, the rows from the ID at which resort is on are outdated, and are in no sub-queue.
 	resort rebuild
+}
+
+// queuedType is the last column of lookahead.queued.
+const queuedType = 3
+
+func classOfQueued(r *row) class { return class{r[2], typeID(r[queuedType])} }
+
+// classOf returns the class of a queued entry.
+func (a *lookahead) classOf(id streams.ID) (class, bool) {
+	r, ok := a.queued.get(new(idKey(id)))
+	return classOfQueued(&r), ok
 }
 
 // rebuild is the position of a pass over IDs that takes several steps.
@@ -29,7 +40,7 @@ func (b *rebuild) pass(id streams.ID) { b.from, b.running = id.Next() }
 func (b *rebuild) awaits(id streams.ID) bool { return b.running && !id.Less(b.from) }
 
 func newLookahead() lookahead {
-	return lookahead{queued: newTable(schema{cols: 3, keys: 2}), skipped: newTable(schema{cols: 4, keys: 2})}
+	return lookahead{queued: newTable(schema{cols: 4, keys: 2}), skipped: newTable(schema{cols: 4, keys: 2})}
 }
 
 func (a *lookahead) empty() bool { return a.queued.rows == 0 && a.skipped.rows == 0 }
@@ -37,7 +48,7 @@ func (a *lookahead) empty() bool { return a.queued.rows == 0 && a.skipped.rows =
 // oldest returns the lowest queued entry.
 func (a *lookahead) oldest() (candidate, bool) {
 	r, ok := a.queued.min()
-	return candidate{Pending: Pending{ID: r.id(0)}, value: r[2], source: inLookahead}, ok
+	return candidate{Pending: Pending{ID: r.id(0)}, class: classOfQueued(&r), source: inLookahead}, ok
 }
 
 func (a *lookahead) has(id streams.ID) bool {

@@ -27,7 +27,7 @@ func (g *Group) Enter(id streams.ID, value uint64) Pending {
 	if g.Taken(value) {
 		p.Due = neverDue
 	}
-	g.put(p, value, noDelivery)
+	g.put(p, class{value: value}, noDelivery)
 	return p
 }
 
@@ -96,6 +96,7 @@ func (s *subqueues) discard() {
 		return len(waiting) < s.waiting
 	})
 	s.g.subs = nil
+	s.g.editEachType(func(t *jobType) { *t = jobType{name: t.name, queued: t.queued, recorded: t.recorded} })
 	for _, p := range waiting {
 		s.g.Put(p.Released(p.Count))
 	}

@@ -15,11 +15,13 @@ type Outlook struct {
 	// Flows is the number of sub-queues of FAIRBY that can deliver, and at least 1.
 	Flows   int32
 	Pending bool // the PEL is not empty
+	// Unsorted is the result of NeedsSortingByType. A read with types then has work regardless of DueAt.
+	Unsorted bool
 }
 
 // OutlookOf returns the outlook of a group of s. It reads no entry.
 func OutlookOf(g *Group, s *streams.Stream) Outlook {
-	o := Outlook{Flows: 1, Pending: g.Len() > 0}
+	o := Outlook{Flows: 1, Pending: g.Len() > 0, Unsorted: NeedsSortingByType(g)}
 	if g.subs != nil && g.Policy().Fair {
 		o.Flows = int32(max(g.subs.turns.rows, 1))
 	}

@@ -28,6 +28,9 @@ func (p *Policy) SortedBy() (field string, ok bool) {
 	return p.PriorityBy, p.Prioritized
 }
 
+// allowsTypes reports whether a group can sort by type. Lanes would break the single order of EXCLUSIVE.
+func (p *Policy) allowsTypes() bool { return p.Queue() && (p.Ordered || !p.Exclusive) }
+
 // SortsLike reports whether two policies have the same sub-queues, and serve them in the same way.
 func (p *Policy) SortsLike(o *Policy) bool {
 	return p.Ordered == o.Ordered && p.Fair == o.Fair && p.Prioritized == o.Prioritized &&

@@ -99,10 +99,16 @@ func (g *Group) SetPolicy(p Policy) {
 	if !p.Queue() {
 		g.dropAborted()
 	}
-	if !p.SortsLike(was) {
+	_, sorts := p.SortedBy()
+	keepsTypes := g.subs.typed() && p.allowsTypes()
+	sorted := !p.SortsLike(was) || keepsTypes != g.subs.typed()
+	if sorted {
 		g.subs.discard()
-		if _, sorts := p.SortedBy(); sorts {
+		if sorts || keepsTypes {
 			g.subs = newSubqueues(g)
+		}
+		if keepsTypes {
+			g.subs.lanes = newLanes()
 		}
 	}
 	g.policy = &p
@@ -115,7 +121,7 @@ func (g *Group) SetPolicy(p Policy) {
 	g.reconfigureRecords()
 	g.changed(streams.MinID, streams.MaxID)
 	if g.rules != nil || p.NeedsRules() {
-		g.EnableRules().reconfigure(was)
+		g.EnableRules().reconfigure(was, sorted)
 	}
 }
 

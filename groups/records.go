@@ -30,6 +30,7 @@ const (
 type records struct {
 	aborted  table               // the IDs of the jobs that were canceled in flight
 	finished table               // ID -> time, state, attempts, consumer
+	started  table               // ID -> time, type: the last attempts of pending and finished jobs (starts.go)
 	byTime   [JobCancelled]table // time, ID: the finished jobs of each state; see byTimeOf
 	// offset is added to the times in the tables, so that Shift need not visit them.
 	offset int64
@@ -136,6 +137,7 @@ func (g *Group) editRecords() *records {
 		g.records = &records{
 			aborted:  newTable(schema{cols: 2, keys: 2}),
 			finished: newTable(schema{cols: 6, keys: 2}),
+			started:  newTable(schema{cols: 4, keys: 2}),
 		}
 		g.records.clearByTime()
 	}
@@ -147,7 +149,7 @@ func (r *records) clone() *records {
 		return nil
 	}
 	c := *r
-	c.aborted, c.finished = r.aborted.clone(), r.finished.clone()
+	c.aborted, c.finished, c.started = r.aborted.clone(), r.finished.clone(), r.started.clone()
 	for i := range r.byTime {
 		c.byTime[i] = r.byTime[i].clone()
 	}
@@ -174,7 +176,7 @@ func (r *records) memory() int64 {
 	if r == nil {
 		return 0
 	}
-	bytes := 2*tableOverhead + r.aborted.bytes + r.finished.bytes + r.detailsSize()
+	bytes := 3*tableOverhead + r.aborted.bytes + r.finished.bytes + r.started.bytes + r.detailsSize()
 	for i := range r.byTime {
 		bytes += tableOverhead + r.byTime[i].bytes
 	}
@@ -214,7 +216,8 @@ func (r *records) addFinished(job *row) {
 	}
 }
 
-func (r *records) dropFinished(id streams.ID) {
+func (g *Group) dropFinished(id streams.ID) {
+	r := g.records
 	if r.highest.Less(id) {
 		return
 	}
@@ -222,6 +225,7 @@ func (r *records) dropFinished(id streams.ID) {
 		r.byTimeOf(old[finishedState]).delete(&key{old[finishedTime], id.Ms, id.Seq})
 		r.ofFinished.delete(id)
 		r.attemptsOfFinished.delete(id)
+		g.dropStart(id)
 	}
 }
 
@@ -229,8 +233,10 @@ func (r *records) dropFinished(id streams.ID) {
 func (g *Group) reconfigureRecords() {
 	switch r, p := g.records, g.Policy(); {
 	case r == nil || !p.Queue():
+		g.dropStarts()
 		g.records = nil
 	case p.History == 0:
+		g.dropStarts()
 		r.finished.clear()
 		r.clearByTime()
 		r.ofFinished, r.attemptsOfFinished, r.names = details{}, details{}, JobNames{}
@@ -241,7 +247,7 @@ func (g *Group) reconfigureRecords() {
 func (g *Group) dropOldestRecord() {
 	r := g.records
 	if oldest, ok := r.oldest(); ok {
-		r.dropFinished(oldest.id(1))
+		g.dropFinished(oldest.id(1))
 		r.names.delete(oldest.id(1))
 	} else if id, ok := r.names.byID.seek(streams.MinID); ok {
 		r.names.delete(id)

@@ -17,6 +17,7 @@ const (
 	namesBlock
 	pendingAttemptsBlock // from formatAttempts on
 	finishedAttemptsBlock
+	startedBlock // from formatTypes on
 )
 
 // count returns the number of items in the blocks of the records.
@@ -24,7 +25,7 @@ func (r *records) count() uint64 {
 	if r == nil {
 		return 0
 	}
-	n := r.aborted.rows + r.finished.rows
+	n := r.aborted.rows + r.finished.rows + r.started.rows
 	for _, ds := range r.allDetails() {
 		n += ds.len()
 	}
@@ -64,17 +65,10 @@ func (r *records) eachBlock(fn func(block []byte) error) error {
 	if r == nil {
 		return nil
 	}
-	appendFinished := func(b []byte, job, before *row) []byte {
-		shifted := *job
-		if *before == (row{}) { // the offset cancels out in the later deltas
-			shifted[finishedTime] += uint64(r.offset)
-		}
-		return r.finished.appendDeltas(b, &shifted, before)
-	}
 	if err := eachBlock(abortedBlock, &r.aborted, r.aborted.appendDeltas, fn); err != nil {
 		return err
 	}
-	if err := eachBlock(finishedBlock, &r.finished, appendFinished, fn); err != nil {
+	if err := eachBlock(finishedBlock, &r.finished, r.appendTimed(&r.finished, finishedTime), fn); err != nil {
 		return err
 	}
 	for i, ds := range r.allDetails() {
@@ -82,7 +76,18 @@ func (r *records) eachBlock(fn func(block []byte) error) error {
 			return err
 		}
 	}
-	return nil
+	return eachBlock(startedBlock, &r.started, r.appendTimed(&r.started, startedTime), fn)
+}
+
+// appendTimed returns the function that encodes the rows of a table, with the offset added to its times.
+func (r *records) appendTimed(t *table, timeColumn int) func(b []byte, job, before *row) []byte {
+	return func(b []byte, job, before *row) []byte {
+		shifted := *job
+		if *before == (row{}) { // the offset cancels out in the later deltas
+			shifted[timeColumn] += uint64(r.offset)
+		}
+		return t.appendDeltas(b, &shifted, before)
+	}
 }
 
 func (ds *details) eachBlock(kind byte, fn func(block []byte) error) (err error) {
@@ -111,6 +116,8 @@ func (g *Group) addRecords(kind byte, d *decode.Reader) error {
 			r.aborted.readDeltas(d, &next)
 		case finishedBlock:
 			r.finished.readDeltas(d, &next)
+		case startedBlock:
+			r.started.readDeltas(d, &next)
 		default:
 			readFields(d, item.fields())
 			next[idMs], next[idSeq] = item.id.Ms, item.id.Seq
@@ -121,7 +128,7 @@ func (g *Group) addRecords(kind byte, d *decode.Reader) error {
 			return corrupt("record of %v in a block of kind %d", next.id(idMs), kind)
 		}
 		l.lastKind, l.lastKey = kind, k
-		r.add(kind, &next, item)
+		g.addRecord(kind, &next, item)
 	}
 	return nil
 }
@@ -131,7 +138,7 @@ func (g *Group) validRecord(kind byte, job *row, d *detail) bool {
 	id, history := job.id(idMs), g.Policy().History > 0
 	p, pending := g.Get(id)
 	unfinished := pending && !g.Aborted(id)
-	if kind >= pendingAttemptsBlock {
+	if kind == pendingAttemptsBlock || kind == finishedAttemptsBlock {
 		if _, ok := attemptsIn(d.text); !ok || *d != (detail{id: id, text: d.text}) {
 			return false
 		}
@@ -142,6 +149,8 @@ func (g *Group) validRecord(kind byte, job *row, d *detail) bool {
 	case finishedBlock:
 		state := job[finishedState]
 		return history && !unfinished && state >= uint64(JobDone) && state <= uint64(JobCancelled) && job[finishedOwner] <= math.MaxUint32
+	case startedBlock:
+		return history && (pending || HasFinished(g, id)) && g.types.isType(job[startedType])
 	case pendingDetailsBlock, pendingAttemptsBlock:
 		return unfinished && *d != detail{id: id}
 	case finishedDetailsBlock, finishedAttemptsBlock:
@@ -152,8 +161,10 @@ func (g *Group) validRecord(kind byte, job *row, d *detail) bool {
 	return kind == namesBlock && history && !taken && *d == detail{id: id, text: d.text, hasText: true}
 }
 
-func (r *records) add(kind byte, job *row, d detail) {
-	switch kind {
+func (g *Group) addRecord(kind byte, job *row, d detail) {
+	switch r := g.records; kind {
+	case startedBlock:
+		g.addStart(job)
 	case abortedBlock:
 		r.aborted.insert(job)
 	case finishedBlock:
@@ -173,6 +184,10 @@ func (g *Group) checkRecords() error {
 	}
 	restored := Group{pel: g.pel, policy: g.policy, load: &loader{records: r.count()}}
 	restored.editRecords()
+	if g.types != nil {
+		restored.types = new(*g.types)
+		restored.types.shared = true
+	}
 	err := r.eachBlock(func(b []byte) error { return restored.addRecords(b[0], &decode.Reader{Rest: b[1:]}) })
 	if err == nil && (restored.records.size() != r.size() || r.byTime[0].rows+r.byTime[1].rows+r.byTime[2].rows != r.finished.rows) {
 		return errors.New("invariant 8: the records are miscounted")

@@ -58,18 +58,18 @@ func (r *Rules) Requeue(id streams.ID) {
 	if id.IsZero() || ahead.has(id) || rewound && r.filter != nil {
 		return
 	}
-	value := uint64(0)
+	var of class
 	if g.subs != nil {
-		value, _, _ = g.subs.valueOf(id)
+		of, _, _ = g.subs.classOf(id)
 	}
 	if !rewound {
 		ahead.floor = g.LastID()
 		if !ahead.floor.Less(id) {
 			ahead.floor = below(id)
 		}
-		ahead.queued.insert(&row{id.Ms, id.Seq, value})
+		r.addQueued(id, of)
 		if g.subs != nil && !ahead.resort.awaits(id) {
-			g.subs.schedule(g.subs.enqueue(id, value))
+			g.subs.schedule(g.subs.enqueue(id, of))
 		}
 	}
 	g.Ack(id)

@@ -78,14 +78,13 @@ func (r *Rules) bytes() (n int64) {
 	return n
 }
 
-// reconfigure adapts the state to a new policy. Later steps do the work that depends on the size of the backlog.
-func (r *Rules) reconfigure(was *Policy) {
+// reconfigure adapts the state to a new policy. sorted is true if the sub-queues were replaced. Later steps
+// do the work that depends on the size of the backlog.
+func (r *Rules) reconfigure(was *Policy, sorted bool) {
 	p := r.g.Policy()
 	r.filter, _ = filter.Decode(p.Filter)
-	sorted := !p.SortsLike(was)
 	if sorted || p.Filter != was.Filter {
-		r.ahead.resort = rebuild{running: !r.ahead.empty()}
-		r.clearQueued()
+		r.resortQueued()
 	}
 	if sorted && r.g.subs != nil || p.Expire > 0 && was.Expire == 0 {
 		r.reindex.restart()
@@ -105,6 +104,12 @@ func (r *Rules) reconfigure(was *Policy) {
 	}
 }
 
+// resortQueued makes later steps examine the entries of the lookahead again.
+func (r *Rules) resortQueued() {
+	r.ahead.resort = rebuild{running: !r.ahead.empty()}
+	r.clearQueued()
+}
+
 // clearQueued removes the entries of the lookahead from their sub-queues.
 func (r *Rules) clearQueued() {
 	if s := r.g.subs; s != nil {
@@ -118,23 +123,44 @@ func (r *Rules) rebuilding() bool {
 	return r.reindex.running || r.requeue.running || r.ahead.resort.running || r.g.subs.rechecks()
 }
 
-// dequeue removes an entry from the lookahead. The caller must schedule its sub-queue.
-func (r *Rules) dequeue(id streams.ID) (value uint64, ok bool) {
-	if r.ahead.queued.rows == 0 {
-		return 0, false
+// addQueued adds a row to the lookahead, but to no sub-queue.
+func (r *Rules) addQueued(id streams.ID, c class) {
+	r.ahead.queued.insert(&row{id.Ms, id.Seq, c.value, uint64(c.jobType)})
+	if c.jobType != noType {
+		r.g.editType(c.jobType).queued++
 	}
+}
+
+// removeQueued reverses addQueued.
+func (r *Rules) removeQueued(id streams.ID) (class, bool) {
 	old, ok := r.ahead.queued.delete(new(idKey(id)))
-	if ok && r.g.subs != nil && !r.ahead.resort.awaits(id) {
-		r.g.subs.dequeue(id, old[2])
+	c := classOfQueued(&old)
+	if ok && c.jobType != noType {
+		r.g.editType(c.jobType).queued--
 	}
-	return old[2], ok
+	return c, ok
+}
+
+// dequeue removes an entry from the lookahead. The caller must schedule its class.
+func (r *Rules) dequeue(id streams.ID) (c class, ok bool) {
+	if r.ahead.queued.rows == 0 {
+		return c, false
+	}
+	c, ok = r.removeQueued(id)
+	if r.ahead.resort.awaits(id) {
+		return class{value: c.value}, ok // the group may no longer sort by type
+	}
+	if ok && r.g.subs != nil {
+		r.g.subs.dequeue(id, c)
+	}
+	return c, ok
 }
 
 // Forget removes an entry that was deleted from the stream from the lookahead.
 func (r *Rules) Forget(id streams.ID) {
-	value, ok := r.dequeue(id)
+	c, ok := r.dequeue(id)
 	if s := r.g.subs; ok && s != nil {
-		s.schedule(s.edit(value))
+		s.reschedule(c)
 	}
 }
 

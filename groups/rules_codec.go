@@ -87,24 +87,47 @@ func readFields(d *decode.Reader, fields []any) {
 }
 
 // stored returns the tables that a snapshot contains, in the order of the kinds of their blocks.
-func (r *Rules) stored() []*table {
+func (r *Rules) stored(version byte) []*table {
 	all := r.tables()
 	if s := r.g.subs; s != nil {
-		return append(all[:], &s.values, &s.window.table, s.turnsByValue())
+		return append(all[:], &s.values, &s.window.table, s.turnsByClass(version))
 	}
 	return all[:]
 }
 
-// turnsByValue returns a table of each sub-queue's value and turn. It is empty while the group is being restored.
-func (s *subqueues) turnsByValue() *table {
+// storedColumns returns the columns of a table that its blocks have. Earlier versions lack the type.
+func storedColumns(kind, version byte, t *table) schema {
+	columns := t.schema
+	if version < formatTypes && (kind == queuedBlock || kind == flagsBlock) {
+		columns.cols--
+	}
+	return columns
+}
+
+// turnsByClass returns a table of each sub-queue's value, from formatTypes on its type, and its turn. It is
+// empty while the group is being restored.
+func (s *subqueues) turnsByClass(version byte) *table {
 	t := newTable(schema{cols: 2, keys: 1})
+	if version >= formatTypes {
+		t = newTable(schema{cols: 3, keys: 2})
+	}
 	if s.g.load == nil {
-		s.ascend(0, func(q *subqueue) bool {
-			t.insert(&row{q.value, q.turn})
+		s.ascendWithLanes(func(q *subqueue) bool {
+			r := row{q.value, uint64(q.jobType)}
+			r[t.keys] = q.turn
+			t.insert(&r)
 			return true
 		})
 	}
 	return &t
+}
+
+// turnIn decodes a row of turnsByClass.
+func (l *loader) turnIn(r *row) (value, jobType, turn uint64) {
+	if l.version < formatTypes {
+		return r[0], 0, r[1]
+	}
+	return r[0], r[1], r[2]
 }
 
 func (r *Rules) appendHeader(b []byte, version byte) []byte {
@@ -112,15 +135,17 @@ func (r *Rules) appendHeader(b []byte, version byte) []byte {
 		return b
 	}
 	rows := uint64(0)
-	for _, t := range r.stored() {
+	for _, t := range r.stored(version) {
 		rows += uint64(t.rows)
 	}
 	return appendFields(b, r.fields(&rows, version))
 }
 
 func (r *Rules) eachBlock(fn func(block []byte) error) error {
-	for i, t := range r.stored() {
-		if err := eachBlock(byte(queuedBlock+i), t, t.appendDeltas, fn); err != nil {
+	version := r.g.format()
+	for i, t := range r.stored(version) {
+		kind := byte(queuedBlock + i)
+		if err := eachBlock(kind, t, storedColumns(kind, version, t).appendDeltas, fn); err != nil {
 			return err
 		}
 	}
@@ -129,13 +154,13 @@ func (r *Rules) eachBlock(fn func(block []byte) error) error {
 
 // addBlock restores a block that eachBlock has written. The pending entries must already be restored.
 func (r *Rules) addBlock(kind byte, d *decode.Reader) error {
-	l, tables := r.g.load, r.stored()
+	l, tables := r.g.load, r.stored(r.g.load.version)
 	if kind < max(queuedBlock, l.lastKind) || int(kind-queuedBlock) >= len(tables) {
 		return corrupt("block of kind %d", kind)
 	}
 	t := tables[kind-queuedBlock]
 	for next := (row{}); len(d.Rest) > 0; l.ruleRows-- {
-		t.readDeltas(d, &next)
+		storedColumns(kind, l.version, t).readDeltas(d, &next)
 		k := t.keyOf(&next)
 		if d.Failed || l.ruleRows == 0 || kind == l.lastKind && k.compare(&l.lastKey) <= 0 || !r.validRow(kind, &next) {
 			return corrupt("row %v in a block of kind %d", next, kind)
@@ -151,7 +176,8 @@ func (r *Rules) validRow(kind byte, next *row) bool {
 	p, pending := r.g.Get(id)
 	switch kind {
 	case queuedBlock:
-		return r.ahead.floor.Less(id) && !r.g.last.Less(id) && next[2] <= maxValue && !pending
+		validType := r.validType(next[queuedType]) || (r.ahead.resort.awaits(id) && r.g.types.isType(next[queuedType]))
+		return r.ahead.floor.Less(id) && !r.g.last.Less(id) && next[2] <= maxValue && !pending && validType
 	case skippedBlock:
 		previous, _ := r.ahead.skipped.max()
 		queued, any := r.ahead.queued.seek(new(idKey(next.id(2))))
@@ -165,10 +191,21 @@ func (r *Rules) validRow(kind byte, next *row) bool {
 		_, expires := r.expirable.get(new(idKey(id)))
 		return !expires
 	case flagsBlock:
-		return pending && next[2] <= maxValue && next[3] <= follower|returned|suspect && (next[3] < suspect || r.upgraded) && (next[3]&follower == 0 || p.Owner != NoOwner)
+		flags := next[3]
+		validFlags := flags <= follower|returned|suspect && (flags < suspect || r.upgraded) && (flags&follower == 0 || p.Owner != NoOwner)
+		return pending && next[2] <= maxValue && validFlags && r.validType(next[valuesType])
 	}
-	_, taken := r.g.subs.turns.get(&key{next[1]})
-	return next[0] <= maxValue && !taken && next[1]&(1<<rankShift-1) < r.g.subs.nextTurn
+
+	s := r.g.subs
+	value, jobType, turn := r.g.load.turnIn(next)
+	_, taken := s.turns.get(&key{turn})
+	validLane := jobType == 0 || (r.validType(jobType) && !s.ordered(value))
+	return value <= maxValue && validLane && !taken && turn&(1<<rankShift-1) < s.nextTurn
+}
+
+// validType reports whether a sub-queue can have an entry with the type in a column.
+func (r *Rules) validType(column uint64) bool {
+	return column == 0 || (r.g.subs.typed() && r.g.types.isType(column))
 }
 
 func (r *Rules) addRow(kind byte, t *table, next *row) {
@@ -176,23 +213,28 @@ func (r *Rules) addRow(kind byte, t *table, next *row) {
 	switch kind {
 	case flagsBlock:
 		p, _ := r.g.Get(next.id(0))
+		of := class{next[2], typeID(next[valuesType])}
 		if p.Parked() {
+			s.countPending(of.jobType, p, 1)
 			break // it needs no sub-queue
 		}
-		q := s.edit(next[2])
-		s.add(q, p, next[3])
+		s.add(new(s.begin(of)), p, next[3])
 		return
 	case turnsBlock:
-		q := s.edit(next[0])
-		s.setTurn(q, next[1])
+		value, jobType, turn := r.g.load.turnIn(next)
+		q := s.editLane(class{value, typeID(jobType)})
+		s.setTurn(q, turn)
+		s.file(q)
 		return
 	case keyWindowBlock:
 		q := s.edit(next[1])
 		q.recent += next[2]
 	case queuedBlock:
+		r.addQueued(next.id(0), classOfQueued(next))
 		if s != nil && !r.ahead.resort.awaits(next.id(0)) {
-			s.enqueue(next.id(0), next[2])
+			s.enqueue(next.id(0), classOfQueued(next))
 		}
+		return
 	}
 	t.insert(next)
 }

@@ -47,7 +47,9 @@ func (s *subqueues) deliverable(now, lag int64) int64 {
 	if g.Policy().Ordered {
 		each = 1
 	}
-	if each > 0 {
+	if s.typed() {
+		sorted = min(sorted, g.types.ready())
+	} else if each > 0 {
 		shared := s.get(0) // the entries without a value
 		sorted = min(sorted, int64(s.turns.rows)*min(each, sorted)+int64(s.queued(shared))+int64(shared.unowned))
 	}

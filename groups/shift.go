@@ -29,6 +29,7 @@ func (g *Group) Shift(ms int64) {
 	if s := g.subs; s != nil {
 		s.window = s.window.shifted(by)
 	}
+	g.editEachType(func(t *jobType) { t.unservedSince = by.of(t.unservedSince) })
 }
 
 // shift is a difference between two clocks, in ms.

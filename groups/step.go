@@ -40,6 +40,10 @@ type Step struct {
 	Parks       bool  // a read parks the entries that ShouldPark reports
 	Attempts    bool  // a timeout is added to the attempts of its job
 	Records     bool  // a timeout becomes the error of its job
+	Starts      bool  // a history records the type of each job, and the start of its attempt
+	// Types names the types of jobs that a read receives, besides the jobs without one. It is ignored if it is
+	// empty, with EXCLUSIVE, and before Rules.SortByType.
+	Types [][]byte
 	// DropsAborted is for canceled jobs that are still in the stream, because they were unreadable.
 	DropsAborted bool
 	// DropsDeleted is for pending entries that were deleted before RequeueUndelivered reaches them.
@@ -79,7 +83,7 @@ type Reader struct {
 type candidate struct {
 	Pending // only the ID is set unless it is in the PEL
 	source  source
-	value   uint64
+	class
 	retry   bool // it must be delivered alone
 	suspect bool // it has the flag suspect
 }
@@ -135,6 +139,7 @@ func (st *Step) Read(r *Rules, to Reader) (n int64) {
 func (st *Step) Maintain(r *Rules) (next int64) {
 	st.begin(r)
 	if r.Paused(st.Now) {
+		r.noteUnserved(st.Now)
 		return st.maintainPaused()
 	}
 	next = math.MaxInt64
@@ -152,6 +157,7 @@ func (st *Step) Maintain(r *Rules) (next int64) {
 		st.dropExemptions()
 	}
 	st.finish()
+	r.noteUnserved(st.Now)
 	if st.Exhausted() {
 		return st.Now
 	}
@@ -253,6 +259,7 @@ func (st *Step) deliverNext(to Reader) bool {
 			st.Budget -= costPending
 		case st.Host.Send(c.Pending, at):
 			st.deliver(c, to)
+			st.recordStart(c, to, at)
 			return true
 		default:
 			return false
@@ -313,18 +320,19 @@ func (st *Step) nextOfBatch() (c candidate, ok bool) {
 	}
 	q := st.g.subs.get(st.batch.value)
 	c, ok = st.g.subs.head(q)
-	return c, ok && !c.retry && st.batch.last.Less(c.ID) && !st.g.subs.overRate(q)
+	continues := ok && !c.retry && st.batch.last.Less(c.ID)
+	return c, continues && st.accepts(c.jobType) && !st.g.subs.overRate(q)
 }
 
 // nextExamined selects among the pending entries and the lookahead. It modifies nothing.
 func (st *Step) nextExamined() (c candidate, ok bool) {
 	switch s, policy := st.g.subs, st.g.Policy(); {
 	case s != nil:
-		first, ok := s.turns.min()
-		if !ok {
+		q := st.nextInTurn()
+		if q == nil {
 			return c, false
 		}
-		return s.head(s.get(first[1]))
+		return s.head(q)
 	case policy.Exclusive:
 		c.Pending, ok = st.r.firstUnowned()
 		ok = ok && !st.r.overtakes(c.ID)
@@ -364,13 +372,25 @@ func (st *Step) deliver(c candidate, to Reader) {
 	st.consume(c)
 	if c.source == inPEL || !to.NoAck {
 		st.noteTimeout(c.Pending)
-		st.g.put(c.Redelivered(to.Consumer, st.Now), c.value, how)
+		st.g.put(c.Redelivered(to.Consumer, st.Now), c.class, how)
 		return
 	}
 	st.r.dequeue(c.ID)
 	st.g.changed(c.ID, c.ID)
 	if s := st.g.subs; s != nil {
-		s.served(c.value, st.Now)
+		s.served(c.class, st.Now)
+	}
+}
+
+// recordStart is called after the delivery of the entry at a cursor.
+func (st *Step) recordStart(c candidate, to Reader, at *streams.Cursor) {
+	switch {
+	case !st.Starts || st.g.Policy().History == 0 || (to.NoAck && c.source != inPEL):
+	case st.g.subs.typed():
+		st.g.recordStart(c.ID, c.jobType, st.Now)
+	default:
+		st.fields = at.AppendFields(st.fields[:0])
+		RecordStart(st.g, c.ID, st.fields, st.Now)
 	}
 }
 
@@ -401,7 +421,11 @@ func (st *Step) enter(c candidate) Pending {
 		return c.Pending
 	}
 	st.consume(c)
-	return st.g.Enter(c.ID, c.value)
+	p := st.g.Enter(c.ID, c.value)
+	if st.g.subs.typed() {
+		st.g.subs.setType(c.ID, c.jobType)
+	}
+	return p
 }
 
 func (st *Step) deadLetter(c candidate) {

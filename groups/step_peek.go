@@ -17,7 +17,7 @@ func (st *Step) HasWork(r *Rules, to Reader) bool {
 	if r.standsBy(to.Consumer) || r.Allowance(st.Now) == 0 {
 		return false
 	}
-	if r.rebuilding() || st.sortsRetries() && st.nextEvent() <= st.Now {
+	if r.rebuilding() || st.hidesByTrimmed() || (st.sortsRetries() && st.nextEvent() <= st.Now) {
 		return true
 	}
 	if c, ok := st.nextExamined(); ok {
@@ -34,7 +34,7 @@ func (st *Step) HasWork(r *Rules, to Reader) bool {
 	}
 	for !st.Exhausted() && st.advance() {
 		matches, cost := st.examine(&st.cursor)
-		if matches {
+		if matches && st.mayAccept() {
 			return true
 		}
 		st.Budget -= cost
@@ -147,16 +147,29 @@ func (st *Step) prefetchExamined(limit int64) {
 	}
 	st.prefetchOne(c.ID)
 	s := st.g.subs
-	if oldest, ok := st.r.ahead.oldest(); s == nil || s.unowned.rows == 0 && (!ok || st.Stream.LastPacked().Less(oldest.ID)) {
+	if oldest, ok := st.r.ahead.oldest(); s == nil || s.unownedEntries() == 0 && (!ok || st.Stream.LastPacked().Less(oldest.ID)) {
 		return
 	}
-	s.turns.ascend(key{}, func(r *row) bool {
-		if c, ok := s.head(s.get(r[1])); ok {
+	st.eachAcceptedTurn(limit, func(q *subqueue) {
+		if c, ok := s.head(q); ok {
 			st.prefetchOne(c.ID)
 		}
-		limit--
-		return limit != 0 && !st.Exhausted()
+		if q.jobType != noType && s.queued(q) > 0 {
+			st.prefetchLane(q, limit)
+		}
 	})
+}
+
+// prefetchLane reads the first entries of a lane, because jobs of other types may lie between them.
+func (st *Step) prefetchLane(lane *subqueue, limit int64) {
+	for _, b := range lane.queued.blocks {
+		for i := range int(b.n) {
+			if limit == 0 || st.Exhausted() || !st.prefetchOne(streams.ID{Ms: b.at(i, 0), Seq: b.at(i, 1)}) {
+				return
+			}
+			limit--
+		}
+	}
 }
 
 func (st *Step) prefetchNew(limit int64) {
@@ -202,7 +215,7 @@ func (st *Step) prefetchValues(n int) {
 	for len(seen) < n && !st.Exhausted() && st.advance() && st.cursor.ID().Less(st.Stream.LastPacked()) {
 		matches, cost := st.examine(&st.cursor)
 		st.Budget -= cost
-		if value := st.g.policy.ValueOf(st.fields); matches && !st.g.subs.has(value) {
+		if value := st.g.policy.ValueOf(st.fields); matches && st.mayAccept() && !st.g.subs.has(value) {
 			seen[value] = true
 		}
 	}

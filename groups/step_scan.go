@@ -101,11 +101,11 @@ func (st *Step) nextMatch() (candidate, bool) {
 }
 
 // lookAheadForRead sorts the new entries before a read selects among them. If they are too many, FAIRBY and PRIORITYBY exhaust the
-// step, because any selection could be wrong. ORDERBY is correct without them.
+// step, because any selection could be wrong. ORDERBY and types are correct without them.
 func (st *Step) lookAheadForRead() {
 	switch {
 	case st.g.subs == nil || st.Exhausted():
-	case st.g.policy.Ordered:
+	case !st.g.policy.Fair && !st.g.policy.Prioritized:
 		reserve := st.Budget - st.Budget/8
 		st.Budget -= reserve
 		st.lookAhead(maxLookahead)
@@ -116,13 +116,18 @@ func (st *Step) lookAheadForRead() {
 }
 
 // valuesWanted returns how many more deliverable values MaxValues allows. Blocked values do not
-// count, so they never hide a deliverable one. Retries alone do not stop the lookahead either,
-// because only sorted entries can expire.
+// count, so they never hide a deliverable one, and neither do those of other types. Retries alone do
+// not stop the lookahead either, because only sorted entries can expire.
 func (st *Step) valuesWanted() int {
 	if st.MaxValues == 0 || !st.g.Policy().Ordered {
 		return math.MaxInt
 	}
-	return st.MaxValues - min(st.g.subs.turns.rows, st.r.ahead.queued.rows)
+	return st.MaxValues - min(st.acceptedTurns(), st.r.ahead.queued.rows)
+}
+
+// wantsValues reports whether valuesWanted is positive. It usually need not count the reader's types.
+func (st *Step) wantsValues() bool {
+	return st.g.subs.turns.rows < st.MaxValues || st.valuesWanted() > 0
 }
 
 // AwaitsMemory reports whether the group has more entries to sort than a Step.MaxBacklog allows. A
@@ -148,7 +153,7 @@ func (st *Step) lookAhead(limit int) bool {
 	}
 	limit = min(limit, st.affordable())
 	run := skippedRun{previous: st.g.last}
-	for ahead.queued.rows < limit && st.valuesWanted() > 0 && !st.Exhausted() && st.advance() {
+	for ahead.queued.rows < limit && st.wantsValues() && !st.Exhausted() && st.advance() {
 		st.sort(&st.cursor, &run)
 		st.pass()
 	}
@@ -185,9 +190,10 @@ func (st *Step) sort(at *streams.Cursor, run *skippedRun) {
 	}
 	value, size := st.g.Policy().valueOf(st.fields, st.StrictPriorities)
 	st.Budget -= costRow + size/bytesFromDisk
-	st.r.ahead.queued.insert(&row{id.Ms, id.Seq, value})
+	of := class{value, st.typeOfExamined()}
+	st.r.addQueued(id, of)
 	if s := st.g.subs; s != nil {
-		s.schedule(s.enqueue(id, value))
+		s.schedule(s.enqueue(id, of))
 	}
 }
 
@@ -206,6 +212,7 @@ func (st *Step) rebuild() {
 		case st.hasTrimmed():
 			c, _ := st.r.ahead.oldest()
 			st.drop(c)
+		case st.dropTrimmedRetry():
 		case s == nil || !s.slideWindow(st.Now):
 			return
 		}
@@ -214,7 +221,11 @@ func (st *Step) rebuild() {
 
 func (st *Step) hasTrimmed() bool {
 	c, ok := st.r.ahead.oldest()
-	return ok && (st.Stream.Len() == 0 || c.ID.Less(st.Stream.FirstID()))
+	return ok && st.isTrimmed(c.ID)
+}
+
+func (st *Step) isTrimmed(id streams.ID) bool {
+	return st.Stream.Len() == 0 || id.Less(st.Stream.FirstID())
 }
 
 // reindex indexes the next pending entry.
@@ -230,17 +241,33 @@ func (st *Step) reindex() {
 	if s == nil {
 		return
 	}
-	value, _, known := s.valueOf(p.ID)
-	if known && (value != 0 || !st.r.requeue.running) {
+
+	of, _, known := s.classOf(p.ID)
+	if known && (of.value != 0 || !st.r.requeue.running) {
+		if s.typed() && of.jobType == noType && st.examinePending(p.ID) {
+			s.setType(p.ID, st.typeOfExamined())
+		}
 		return
 	}
+
 	s.removed(p) // before Upgrade, it may have been indexed without its value
 	if at := st.findReadable(p.ID); at != nil && (st.r.upgraded || !st.g.policy.Ordered) {
 		_, cost := st.examine(at)
 		st.Budget -= cost
-		value, _ = st.g.policy.valueOf(st.fields, st.StrictPriorities)
+		of.value, _ = st.g.policy.valueOf(st.fields, st.StrictPriorities)
+		of.jobType = st.typeOfExamined()
 	}
-	s.inserted(p, value, noDelivery)
+	s.inserted(p, of, noDelivery)
+}
+
+// examinePending loads the fields of a pending entry. It returns false if that is deleted or unreadable.
+func (st *Step) examinePending(id streams.ID) bool {
+	at := st.findReadable(id)
+	if at != nil {
+		_, cost := st.examine(at)
+		st.Budget -= cost
+	}
+	return at != nil
 }
 
 // findReadable is like Host.Find, but returns nil for an entry that is known to be unreadable.
@@ -260,7 +287,7 @@ func (st *Step) resort() {
 		return
 	}
 	st.g.changed(first, last)
-	ahead.queued.delete(new(idKey(last)))
+	st.r.removeQueued(last)
 	ahead.skipped.delete(new(idKey(last)))
 	st.highest, _ = st.g.MaxPending()
 	st.Budget -= costRow

@@ -26,7 +26,8 @@ type stepper struct {
 	now  int64
 	sent []groups.Pending
 
-	beforeStep func() // may be nil
+	types      [][]byte // of the next reads
+	beforeStep func()   // may be nil
 }
 
 func newStepper(p groups.Policy) *stepper {
@@ -63,7 +64,7 @@ func (st *stepper) step(budget int) *groups.Step {
 	if st.beforeStep != nil {
 		st.beforeStep()
 	}
-	return &groups.Step{Stream: st.s, Host: st, Now: st.now, Budget: budget}
+	return &groups.Step{Stream: st.s, Host: st, Now: st.now, Budget: budget, Types: st.types, Starts: true}
 }
 
 // read repeats steps until one delivers or finishes.
@@ -88,6 +89,7 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 	policies := rapid.SampledFrom([]groups.Policy{
 		{AckWait: 100, Fair: true, FairBy: "k", KeyLimit: 1}, {AckWait: 100, Prioritized: true, PriorityBy: "k"}, {AckWait: 100},
 		{AckWait: 100, Ordered: true, OrderBy: "k", Batch: 3}, {AckWait: 100, Ordered: true, OrderBy: "type", Exclusive: true},
+		{AckWait: 100, Ordered: true, OrderBy: "k", History: 1 << 30}, {AckWait: 100, Exclusive: true},
 		{AckWait: 100, Fair: true, FairBy: "k", KeyRate: groups.Rate{Count: 2, Window: 100}, Expire: 1 << 30, Deliveries: 1000}, {},
 	})
 	budget := rapid.IntRange(1, 60)
@@ -106,6 +108,9 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 			for _, p := range st.read(limit, budget.Draw(t, "budget")) {
 				if open[p.ID] == "" {
 					t.Fatalf("%v was delivered again", p)
+				}
+				if st.types != nil && groups.SortsByType(st.g) && !st.g.Policy().Exclusive && open[p.ID] != string(st.types[0]) {
+					t.Fatalf("%v has the type %s, and was delivered to a reader of %s", p, open[p.ID], st.types)
 				}
 				if limit < 0 || rapid.Bool().Draw(t, "ack") {
 					st.g.Ack(p.ID)
@@ -126,7 +131,16 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 				p.Filter = typeFilter(pattern)
 				st.g.SetPolicy(p)
 			},
-			"read":     func(t *rapid.T) { read(t, 2) },
+			"read": func(t *rapid.T) { read(t, 2) },
+			"read one type": func(t *rapid.T) {
+				if groups.NeedsSortingByType(st.g) {
+					st.g.Rules().Upgrade()
+					st.g.Rules().SortByType()
+				}
+				st.types = [][]byte{[]byte(rapid.SampledFrom([]string{"0", "1"}).Draw(t, "type"))}
+				read(t, 2)
+				st.types = nil
+			},
 			"maintain": func(t *rapid.T) { st.step(budget.Draw(t, "budget")).Maintain(st.g.Rules()) },
 			"upgrade":  func(*rapid.T) { st.g.Rules().Upgrade() },
 			"park": func(*rapid.T) {
@@ -159,6 +173,7 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 		for read(t, -1); len(st.sent) > 0; {
 			read(t, -1)
 		}
+		st.g.SetPolicy(groups.Policy{}) // a queue would keep sorting by type
 		if len(open) > 0 || !st.g.Rules().DropIfUnused(st.now) {
 			t.Fatalf("the lookahead is not empty, or these entries were lost: %v", open)
 		}
@@ -238,13 +253,30 @@ func upgradedStepper() *stepper {
 	return st
 }
 
+// typedStepper returns a group that sorts by type, with a job of each kind that format 7 can have.
+func typedStepper() *stepper {
+	st := newTypedStepper(groups.Policy{AckWait: 100, Ordered: true, OrderBy: "k", History: 60_000})
+	for _, fields := range []string{"type a", "type b", "type a k 1", "type b k 1", "type b k 2", "type c", "n 1", "type b"} {
+		st.add(fields)
+	}
+	st.types = [][]byte{[]byte("a"), []byte("b")}
+	sent := st.read(4, groups.StepBudget)
+	st.g.Finish(sent[0].ID, st.now, nil)
+	st.g.Put(groups.Pending{ID: sent[1].ID, Count: 1})
+	return st
+}
+
+func newTypedStepper(p groups.Policy) *stepper {
+	st := newStepper(p)
+	st.g.Rules().Upgrade()
+	st.g.Rules().SortByType()
+	return st
+}
+
 // A client can RESTORE any bytes. A group that passes Check must be safe to use, and to save again.
 func TestAlteredSnapshotIsRejectedOrUsable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		st := sampleStepper()
-		if rapid.Bool().Draw(t, "upgraded") {
-			st = upgradedStepper()
-		}
+		st := rapid.SampledFrom([]func() *stepper{sampleStepper, upgradedStepper, typedStepper}).Draw(t, "sample")()
 		parts := save(st.g)
 		part := parts[rapid.IntRange(0, len(parts)-1).Draw(t, "part")]
 		part[rapid.IntRange(0, len(part)-1).Draw(t, "at")] = rapid.Byte().Draw(t, "byte")

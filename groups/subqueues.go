@@ -15,14 +15,15 @@ type subqueues struct {
 	byValue *trees.IntMap[*subqueue] // omits the sub-queues that have no state
 	token   *token
 	edited  *subqueue // the latest result of edit, while it is in byValue
+	lanes   *lanes    // nil unless the group sorts by type
 	// generation is increased to empty all queues of IDs at once. queuedBytes is their memory.
-	generation  uint64
+	generation  uint32
 	queuedBytes int64
 
-	values    table  // ID -> value, flags: the pending entries
+	values    table  // ID -> value, flags, type: the pending entries
 	unowned   table  // unownedColumn, ID: the pending entries that are released or waiting
 	followers table  // value, ID: the pending entries with the flag follower
-	turns     table  // turn -> value: the sub-queues that can deliver
+	turns     table  // turn -> value, type of the lane: the sub-queues and lanes that can deliver
 	window    window // deliveries that count against KEYRATE
 
 	nextTurn  uint64
@@ -33,17 +34,31 @@ type subqueues struct {
 	recheckFrom uint64
 }
 
-// subqueue is the state of one value. It is shared with a clone, and immutable, unless it has the token of its subqueues.
+// subqueue is the state of one value, or a lane: the part of a value's deliverable entries that has one
+// type. It is shared with a clone, and immutable, unless it has the token of its subqueues.
 type subqueue struct {
 	owner      *token
 	queued     idQueue // its entries in the lookahead, which are not pending
-	generation uint64  // queued counts as empty unless this is the current generation
+	generation uint32  // queued counts as empty unless this is the current generation
 
-	value                      uint64
-	turn                       uint64
-	inFlight, delayed, unowned uint64 // its pending entries
-	recent                     uint64 // its deliveries in the window
+	ready      uint32 // what it has added to jobType.ready; 0 unless its turn is filed
+	filedUnder typeID
+	jobType    typeID // noType unless it is a lane
+	lanes      uint16 // the number of the value's lanes
+
+	value   uint64
+	turn    uint64
+	unowned uint64 // its pending entries that are released or waiting
+
+	// These are 0 in a lane, because the limits apply to a value.
+	inFlight, delayed uint64 // its other pending entries
+	recent            uint64 // its deliveries in the window
 }
+
+func (q *subqueue) class() class { return class{q.value, q.jobType} }
+
+// valuesType is the last column of subqueues.values.
+const valuesType = 4
 
 // subqueueOverhead is the memory used by a sub-queue and its item in the tree.
 const subqueueOverhead = int64(unsafe.Sizeof(subqueue{})) + 24
@@ -70,9 +85,9 @@ const (
 func newSubqueues(g *Group) *subqueues {
 	byValue := schema{cols: 3, keys: 3}
 	return &subqueues{
-		g: g, values: newTable(schema{cols: 4, keys: 2}), unowned: newTable(byValue), followers: newTable(byValue),
+		g: g, values: newTable(schema{cols: 5, keys: 2}), unowned: newTable(byValue), followers: newTable(byValue),
 		byValue: new(trees.IntMap[*subqueue]), token: new(token),
-		turns: newTable(schema{cols: 2, keys: 1}), window: newWindow(), nextTurn: firstTurn,
+		turns: newTable(schema{cols: 3, keys: 1}), window: newWindow(), nextTurn: firstTurn,
 	}
 }
 
@@ -85,7 +100,7 @@ func (s *subqueues) clone(g *Group) *subqueues {
 		return nil
 	}
 	c := *s
-	c.g, c.byValue = g, trees.CopyIntMap(s.byValue)
+	c.g, c.byValue, c.lanes = g, trees.CopyIntMap(s.byValue), s.lanes.clone()
 	s.token, c.token = new(token), new(token)
 	for i, t := range s.tables() {
 		*c.tables()[i] = t.clone()
@@ -100,7 +115,7 @@ func (s *subqueues) bytes() (n int64) {
 	for _, t := range s.tables() {
 		n += tableOverhead + t.bytes
 	}
-	return n + s.queuedBytes + subqueueOverhead*int64(trees.OfIntMap(s.byValue).Len())
+	return n + s.queuedBytes + s.lanes.bytes() + subqueueOverhead*int64(trees.OfIntMap(s.byValue).Len())
 }
 
 func valueKey(value uint64, id streams.ID) key { return key{value, id.Ms, id.Seq} }
@@ -117,6 +132,12 @@ func unownedColumn(value uint64, waits bool) uint64 {
 func (s *subqueues) valueOf(id streams.ID) (value, flags uint64, ok bool) {
 	r, ok := s.values.get(new(idKey(id)))
 	return r[2], r[3], ok
+}
+
+// classOf is like valueOf, and also returns the type.
+func (s *subqueues) classOf(id streams.ID) (c class, flags uint64, ok bool) {
+	r, ok := s.values.get(new(idKey(id)))
+	return class{r[2], typeID(r[valuesType])}, r[3], ok
 }
 
 // get returns a sub-queue for reading.
@@ -140,20 +161,40 @@ func (s *subqueues) has(value uint64) bool {
 func (s *subqueues) edit(value uint64) *subqueue {
 	q := s.get(value)
 	if q.owner != s.token {
-		q = new(*q)
-		q.owner, q.queued.blocks = s.token, slices.Clone(q.queued.blocks)
+		q = s.copyOf(q)
 		trees.OfIntMap(s.byValue).Set(value, q)
 	}
+	s.refresh(q)
+	s.edited = q
+	return q
+}
+
+// copyOf returns a copy that is not shared with a clone.
+func (s *subqueues) copyOf(q *subqueue) *subqueue {
+	q = new(*q)
+	q.owner, q.queued.blocks = s.token, slices.Clone(q.queued.blocks)
+	return q
+}
+
+// refresh empties a queue of an earlier generation.
+func (s *subqueues) refresh(q *subqueue) {
 	if q.generation != s.generation {
 		q.queued, q.generation = idQueue{}, s.generation
 	}
-	s.edited = q
-	return q
 }
 
 // ascend calls fn with the sub-queues from a value on, until it returns false.
 func (s *subqueues) ascend(from uint64, fn func(*subqueue) bool) {
 	trees.OfIntMap(s.byValue).Ascend(from, func(_ uint64, q *subqueue) bool { return fn(q) })
+}
+
+// ascendWithLanes calls fn with all sub-queues and lanes, ordered by class, until it returns false.
+func (s *subqueues) ascendWithLanes(fn func(*subqueue) bool) {
+	var parts []*subqueue
+	s.ascend(0, func(q *subqueue) bool {
+		parts = s.withLanes(parts[:0], q)
+		return !slices.ContainsFunc(parts, func(part *subqueue) bool { return !fn(part) })
+	})
 }
 
 // queued returns how many entries of the lookahead a sub-queue has.
@@ -172,21 +213,49 @@ func (s *subqueues) blockedIn(q *subqueue) int {
 	return s.queued(q)
 }
 
-// schedule gives a sub-queue a turn if it can deliver, and otherwise withdraws its turn. It drops a sub-queue that has no state left.
+// schedule gives a sub-queue or a lane a turn if it can deliver, and otherwise withdraws its turn. It drops
+// one that has no state left.
 func (s *subqueues) schedule(q *subqueue) {
-	switch {
-	case s.g.rules == nil:
-	case s.full(q) || s.empty(q):
-		s.setTurn(q, noTurn)
-	case s.overRate(q):
-		s.setTurn(q, throttledTurn)
-	case q.turn < firstTurn:
-		s.setTurn(q, s.newTurn(s.rank(q.value)))
+	if s.g.rules != nil {
+		switch allowed := s.allowedTurn(q); {
+		case allowed < firstTurn:
+			s.setTurn(q, allowed)
+		case q.turn < firstTurn:
+			s.setTurn(q, s.newTurn(s.rank(q.value)))
+		}
+		s.file(q)
 	}
-	if s.empty(q) && q.inFlight+q.delayed+q.recent == 0 {
+
+	switch {
+	case !s.empty(q) || q.inFlight+q.delayed+q.recent > 0 || q.lanes > 0:
+	case q.jobType != noType:
+		s.dropLane(q)
+	default:
 		trees.OfIntMap(s.byValue).Delete(q.value)
 		s.edited = nil
 	}
+}
+
+// allowedTurn returns noTurn, throttledTurn, or firstTurn if a sub-queue or a lane can deliver.
+func (s *subqueues) allowedTurn(q *subqueue) uint64 {
+	switch {
+	case s.empty(q):
+		return noTurn
+	case q.jobType != noType:
+		return s.limitOf(s.get(q.value))
+	}
+	return s.limitOf(q)
+}
+
+// limitOf is like allowedTurn for the sub-queue of a value, regardless of its entries.
+func (s *subqueues) limitOf(q *subqueue) uint64 {
+	switch {
+	case s.full(q):
+		return noTurn
+	case s.overRate(q):
+		return throttledTurn
+	}
+	return firstTurn
 }
 
 func (s *subqueues) rank(value uint64) uint64 {
@@ -210,6 +279,7 @@ func (s *subqueues) setTurn(q *subqueue, turn uint64) {
 		s.throttled--
 	default:
 		s.turns.delete(&key{q.turn})
+		s.unfile(q)
 	}
 	s.blocked -= s.blockedIn(q)
 	q.turn = turn
@@ -219,7 +289,7 @@ func (s *subqueues) setTurn(q *subqueue, turn uint64) {
 	case throttledTurn:
 		s.throttled++
 	default:
-		s.turns.insert(&row{turn, q.value})
+		s.turns.insert(&row{turn, q.value, uint64(q.jobType)})
 	}
 }
 
@@ -243,6 +313,9 @@ func (s *subqueues) firstUnowned(q *subqueue) (id streams.ID, waits, ok bool) {
 	if q.unowned == 0 {
 		return id, false, false
 	}
+	if q.jobType != noType {
+		return s.lanes.firstReleased(q), false, true
+	}
 	r, ok := s.unowned.seek(&key{unownedColumn(q.value, false)})
 	return r.id(1), r[0]&1 == 1, ok
 }
@@ -252,7 +325,7 @@ func (s *subqueues) head(q *subqueue) (c candidate, ok bool) {
 	if s.empty(q) {
 		return c, false
 	}
-	c.value = q.value
+	c.class = q.class()
 	id, _, ok := s.firstUnowned(q)
 	if ok && s.overtakes(q, id) {
 		column := unownedColumn(q.value, true)
@@ -262,10 +335,14 @@ func (s *subqueues) head(q *subqueue) (c candidate, ok bool) {
 	}
 	if !ok {
 		c.ID, c.source = firstID(q.queued.blocks[0]), inLookahead
+		if s.lanes != nil && s.ordered(q.value) {
+			c.class, _ = s.g.rules.ahead.classOf(c.ID)
+		}
 		return c, true
 	}
 	c.Pending, _ = s.g.Get(id)
-	_, flags, _ := s.valueOf(id)
+	of, flags, _ := s.classOf(id)
+	c.jobType = of.jobType
 	c.retry = c.Count > 0 || flags&returned != 0
 	c.suspect = flags&suspect != 0
 	return c, true
@@ -278,8 +355,8 @@ func (s *subqueues) overtakes(q *subqueue, id streams.ID) bool {
 }
 
 // enqueue adds an entry of the lookahead to its sub-queue, which the caller must schedule.
-func (s *subqueues) enqueue(id streams.ID, value uint64) *subqueue {
-	q := s.edit(value)
+func (s *subqueues) enqueue(id streams.ID, c class) *subqueue {
+	q := s.editLane(c)
 	s.queuedBytes -= q.queued.bytes
 	s.blocked -= s.blockedIn(q)
 	q.queued.insert(id, s.token)
@@ -289,141 +366,13 @@ func (s *subqueues) enqueue(id streams.ID, value uint64) *subqueue {
 }
 
 // dequeue reverses enqueue.
-func (s *subqueues) dequeue(id streams.ID, value uint64) {
-	q := s.edit(value)
+func (s *subqueues) dequeue(id streams.ID, c class) {
+	q := s.editLane(c)
 	s.queuedBytes -= q.queued.bytes
 	s.blocked -= s.blockedIn(q)
 	q.queued.remove(id, s.token)
 	s.blocked += s.blockedIn(q)
 	s.queuedBytes += q.queued.bytes
-}
-
-// add records a pending entry in its sub-queue.
-func (s *subqueues) add(q *subqueue, p Pending, flags uint64) {
-	s.values.insert(&row{p.ID.Ms, p.ID.Seq, q.value, flags})
-	if flags&follower != 0 {
-		s.followers.insert(&row{q.value, p.ID.Ms, p.ID.Seq})
-	}
-	switch {
-	case p.Owner != NoOwner:
-		q.inFlight++
-	case p.Parked():
-	case p.Due != 0 && !p.Waits():
-		q.delayed++
-	default:
-		q.unowned++
-		s.unowned.insert(&row{unownedColumn(q.value, p.Waits()), p.ID.Ms, p.ID.Seq})
-	}
-	if p.Waits() {
-		s.waiting++
-	}
-}
-
-// subtract reverses add, except for the entry's row in values.
-func (s *subqueues) subtract(q *subqueue, p Pending, flags uint64) {
-	if flags&follower != 0 {
-		s.followers.delete(new(valueKey(q.value, p.ID)))
-	}
-	switch {
-	case p.Owner != NoOwner:
-		q.inFlight--
-	case p.Parked():
-	case p.Due != 0 && !p.Waits():
-		q.delayed--
-	default:
-		q.unowned--
-		s.unowned.delete(new(valueKey(unownedColumn(q.value, p.Waits()), p.ID)))
-	}
-	if p.Waits() {
-		s.waiting--
-	}
-}
-
-// inserted is called after an entry has become pending.
-func (s *subqueues) inserted(p Pending, value uint64, how delivery) {
-	if value == 0 && s.g.rules == nil {
-		return
-	}
-	q := s.edit(value)
-	s.add(q, p, s.serve(q, how, p.Time))
-	s.schedule(q)
-}
-
-// replaced is called after a pending entry has changed.
-func (s *subqueues) replaced(old, p Pending, how delivery) {
-	value, flags, ok := s.valueOf(p.ID)
-	if !ok {
-		return
-	}
-	q := s.edit(value)
-	s.subtract(q, old, flags)
-	givenBack := old.Owner != NoOwner && p.Owner == NoOwner && s.g.rules != nil
-	if givenBack {
-		flags = returned
-	}
-	s.add(q, p, flags|s.serve(q, how, p.Time))
-	s.schedule(q)
-	if givenBack {
-		s.releaseBatch(p.ID)
-	}
-	if p.Parked() {
-		s.releaseNext(s.get(value))
-	}
-}
-
-// removed is called after an entry has left the PEL.
-func (s *subqueues) removed(old Pending) {
-	r, ok := s.values.delete(new(idKey(old.ID)))
-	if !ok {
-		return
-	}
-	q := s.edit(r[2])
-	s.subtract(q, old, r[3])
-	s.schedule(q)
-	s.releaseNext(q)
-}
-
-// delivery is the reason for a change of a pending entry.
-type delivery uint8
-
-const (
-	noDelivery  delivery = iota // the change uses no turn, and counts against no limit
-	inItsTurn                   // the entry is delivered alone, or as the first of a batch
-	withinBatch                 // the entry follows another one in a batch
-)
-
-// serve ends the turn of a sub-queue that delivers an entry, and counts the delivery. It returns the entry's new flags.
-func (s *subqueues) serve(q *subqueue, how delivery, now int64) (flags uint64) {
-	if how == noDelivery {
-		return 0
-	}
-	s.setTurn(q, noTurn)
-	if rate := s.g.policy.KeyRate; rate.Count > 0 {
-		s.window.add(rate, now, q.value, 1)
-		q.recent++
-	}
-	if how == withinBatch {
-		return follower
-	}
-	return 0
-}
-
-// served is like serve, for a delivery that has not passed through inserted or replaced.
-func (s *subqueues) served(value uint64, now int64) {
-	q := s.edit(value)
-	s.serve(q, inItsTurn, now)
-	s.schedule(q)
-}
-
-// slideWindow removes one bucket that has left the window of KEYRATE. It returns false if there is none.
-func (s *subqueues) slideWindow(now int64) bool {
-	value, n, ok := s.window.pop(s.g.policy.KeyRate, now)
-	if ok {
-		q := s.edit(value)
-		q.recent -= n
-		s.schedule(q)
-	}
-	return ok
 }
 
 func (s *subqueues) rechecks() bool { return s != nil && s.recheckFrom <= maxValue }
@@ -437,14 +386,16 @@ func (s *subqueues) recheck() {
 	})
 	s.recheckFrom = min(next, maxValue) + 1
 	if next <= maxValue {
-		s.schedule(s.edit(next))
+		s.scheduleAll(s.edit(next))
 	}
 }
 
 // promote lets the sub-queue of a pending entry deliver before all that were not promoted earlier.
 func (s *subqueues) promote(id streams.ID) {
-	value, _, _ := s.valueOf(id)
-	if s.get(value).turn>>rankShift > takeoverRank {
-		s.setTurn(s.edit(value), s.newTurn(takeoverRank))
+	c, _, _ := s.classOf(id)
+	if s.getLane(c).turn>>rankShift > takeoverRank {
+		q := s.editLane(c)
+		s.setTurn(q, s.newTurn(takeoverRank))
+		s.file(q)
 	}
 }

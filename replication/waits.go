@@ -71,15 +71,18 @@ type waitsHost interface {
 	flush()
 }
 
-// queueKey identifies a wait queue: the waiters of one kind and group for one key.
+// queueKey identifies a wait queue: the waiters of one kind, group and set of types for one key.
 type queueKey struct {
 	key   blocking.Key
 	kind  blocking.Kind
 	group blocking.Address
+	types blocking.TypeSet
 }
 
 // queueOf returns the waiter's wait queue for k.
-func queueOf(k blocking.Key, bw *blocking.Waiter) queueKey { return queueKey{k, bw.Kind, bw.Address()} }
+func queueOf(k blocking.Key, bw *blocking.Waiter) queueKey {
+	return queueKey{k, bw.Kind, bw.Address(), bw.Types}
+}
 
 // waiter is a blocked request.
 type waiter struct {

@@ -24,6 +24,7 @@ func TestJobsAreConserved(t *testing.T) {
 			t.Run(kind, func(t *testing.T) {
 				q := &jobQueue{topic: kind == "topic", oldLevel: seed%3 == 1, strict: seed%3 != 1, quiet: seed%2 == 0}
 				q.records, q.cluster, q.batches = !q.oldLevel, seed%3 == 2, seed%5 == 3
+				q.typed = !q.oldLevel && seed%4 != 0
 				simulateWith(t, seed, q.run)
 				q.checkExports(t)
 			})
@@ -143,6 +144,7 @@ type jobQueue struct {
 	w        *world
 	topic    bool
 	oldLevel bool // the node starts at level 4
+	typed    bool // workers first ask for one type
 	strict   bool // the promises of level 5 are checked
 	quiet    bool // operators act rarely, so that failures run their course
 	records  bool // the level is 6 or higher

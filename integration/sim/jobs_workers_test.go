@@ -26,7 +26,7 @@ func (q *jobQueue) produce() {
 	for range oneOf(q, 1, 1, 2, 6) {
 		fields := []any{
 			"n", fmt.Sprint(len(q.jobs)), "k", oneOf(q, "a", "a", "b", "c", "d"), "p", oneOf(q, "0", "1", "2"),
-			"is", oneOf(q, "good", "good", "good", "good", "good", "good", "other", "poison"),
+			"is", oneOf(q, "good", "good", "good", "good", "good", "good", "other", "poison"), "type", fmt.Sprint("t", len(q.jobs)%3),
 		}
 		q.addJob(q.do("XADD jobs * %s", strings.TrimSpace(fmt.Sprintln(fields...))), fields)
 	}
@@ -80,7 +80,16 @@ func (q *jobQueue) read(worker *jobWorker) {
 		q.receive(worker, entriesOfRead(q.do("XREADGROUP GROUP g %s STREAMS jobs 0", worker.name)))
 		return
 	}
-	q.receiveNew(worker, q.do("XREADGROUP GROUP g %s COUNT %d STREAMS jobs >", worker.name, oneOf(q, 1, 3, 8)))
+
+	var reply any
+	count := oneOf(q, 1, 3, 8)
+	if q.typed && q.rules.queue {
+		reply = q.do("XREADGROUP GROUP g %s COUNT %d TYPES 1 t%d STREAMS jobs >", worker.name, count, len(q.log)%3)
+	}
+	if reply == nil {
+		reply = q.do("XREADGROUP GROUP g %s COUNT %d STREAMS jobs >", worker.name, count)
+	}
+	q.receiveNew(worker, reply)
 }
 
 func (q *jobQueue) receiveNew(worker *jobWorker, reply any) {

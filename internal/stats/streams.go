@@ -165,6 +165,9 @@ type Queue struct {
 	Runnable int64   `json:"runnable"` // entries that have a consumer, or would get one if there were enough
 	LongRun  LongRun `json:"long_run,omitzero"`
 
+	Types        []TypeBacklog `json:"runnable_by_type,omitempty"` // empty unless a read has named types
+	UnservedType display.Text  `json:"unserved_type,omitempty"`    // see GroupWarning
+
 	TimesOut bool    `json:"times_out,omitempty"` // entries keep outlasting ACKWAIT
 	Blocker  Blocker `json:"blocker,omitzero"`    // the oldest one
 

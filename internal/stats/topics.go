@@ -135,6 +135,8 @@ func (g *Group) add(o *Group) {
 	g.Queue.LagBlocked += o.Queue.LagBlocked
 	g.Queue.Parked += o.Queue.Parked
 	g.Queue.Runnable += o.Queue.Runnable
+	g.Queue.Types = LargestBacklogs(append(g.Queue.Types, o.Queue.Types...))
+	g.Queue.UnservedType = cmp.Or(g.Queue.UnservedType, o.Queue.UnservedType)
 	if o.Queue.LongRun.Seconds > g.Queue.LongRun.Seconds {
 		g.Queue.LongRun = o.Queue.LongRun
 	}

@@ -19,6 +19,8 @@ type GroupWarning struct {
 	// Circling is a job that workers have kept returning for minutes without an attempt, and CirclingError is its last error.
 	Circling      string       `json:"circling,omitempty"`
 	CirclingError display.Text `json:"circling_error,omitempty"`
+	// UnservedType is a type whose runnable jobs have had no delivery for five minutes.
+	UnservedType display.Text `json:"unserved_type,omitempty"`
 	// ZeroLimits names the options, separated by spaces, that make the stream delete every entry.
 	// Such a warning needs no group.
 	ZeroLimits string `json:"zero_limits,omitempty"`
@@ -63,6 +65,7 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		if to.Circling == "" {
 			to.Circling, to.CirclingError = from.Circling, from.CirclingError
 		}
+		to.UnservedType = cmp.Or(to.UnservedType, from.UnservedType)
 		to.HoldsCompaction = to.HoldsCompaction || from.HoldsCompaction
 		to.DisablesUnique = to.DisablesUnique || from.DisablesUnique
 		to.ReordersKey = cmp.Or(to.ReordersKey, from.ReordersKey)

@@ -16,6 +16,7 @@ func (p *page) streams(f *stats.Streams) {
 	var groups []labeled[stats.Group]
 	var blocked []labeled[stats.Group]
 	var settings []labeled[float64]
+	var types []labeled[stats.TypeBacklog]
 	var consumers []labeled[stats.Consumer]
 	for i := range f.Shown {
 		s := &f.Shown[i]
@@ -37,6 +38,10 @@ func (p *page) streams(f *stats.Streams) {
 			if reason := g.Rules.BlockedBy; reason != "" {
 				blocked = append(blocked, labeled[stats.Group]{ofGroup + "," + labels("reason", reason), g})
 			}
+			for k := range g.Queue.Types {
+				t := &g.Queue.Types[k]
+				types = append(types, labeled[stats.TypeBacklog]{ofGroup + "," + labels("type", string(t.Type)), t})
+			}
 			settings = appendSettings(settings, ofGroup, g.Queue.Settings)
 			for k := range g.Shown {
 				c := &g.Shown[k]
@@ -50,6 +55,7 @@ func (p *page) streams(f *stats.Streams) {
 	writeMetrics(p, ofTopics, topics)
 	writeMetrics(p, ofGroups, groups)
 	writeMetrics(p, ofBlockedGroups, blocked)
+	writeMetrics(p, ofTypes, types)
 	writeMetrics(p, ofSettings, settings)
 	writeMetrics(p, ofConsumers, consumers)
 }
@@ -131,6 +137,10 @@ var ofGroups = []metric[stats.Group]{
 
 var ofBlockedGroups = []metric[stats.Group]{
 	{"millrace_group_blocked", "1 while a pause or a limit stops all deliveries; absent otherwise.", gauge, func(*stats.Group) float64 { return 1 }},
+}
+
+var ofTypes = []metric[stats.TypeBacklog]{
+	{"millrace_group_runnable_by_type", "Runnable jobs of a type, for the 100 types that have the most.", gauge, func(t *stats.TypeBacklog) float64 { return float64(t.Runnable) }},
 }
 
 var ofSettings = []metric[float64]{

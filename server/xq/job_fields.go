@@ -27,6 +27,14 @@ type FullJob struct {
 	unreadable error
 }
 
+// KnownFields returns Fields or, if those are gone, the type that the history has kept.
+func (j *FullJob) KnownFields() [][]byte {
+	if j.Fields == nil && j.Type != "" {
+		return [][]byte{[]byte("type"), []byte(j.Type)}
+	}
+	return j.Fields
+}
+
 // fieldsBatch is how many entries one pipeline reads.
 const fieldsBatch = 100
 
@@ -125,7 +133,7 @@ func nameBefore(name string) string {
 }
 
 // Matching is like WithFields, and keeps the jobs that pass a filter, which may be nil. With a filter,
-// unreadable fields are an error, and a job without fields does not match.
+// unreadable fields are an error, and a job whose fields are gone matches only by its type.
 func (c Client) Matching(q Queue, jobs []xqreply.Job, only *filter.Filter) ([]FullJob, error) {
 	all, err := c.WithFields(q, jobs)
 	if err != nil || only == nil {
@@ -136,7 +144,7 @@ func (c Client) Matching(q Queue, jobs []xqreply.Job, only *filter.Filter) ([]Fu
 			return nil, fmt.Errorf("read the fields of job %s for the filter: %w", cmp.Or(j.ID, j.Name), j.unreadable)
 		}
 	}
-	return slices.DeleteFunc(all, func(j FullJob) bool { return j.Fields == nil || !only.Matches(j.Fields) }), nil
+	return slices.DeleteFunc(all, func(j FullJob) bool { return !only.Matches(j.KnownFields()) }), nil
 }
 
 // eachPage calls fn with the pages of the jobs in a state, until it returns false or an error.

@@ -1300,9 +1300,11 @@ type GroupInfo struct {
 	Backlog *int64 `protobuf:"varint,7,opt,name=backlog,proto3,oneof" json:"backlog,omitempty"`
 	// The part of the backlog that has a consumer, or would get one if there were enough; at least 1 while entries wait only for a rate.
 	// Use it for autoscaling. Absent if the user may not run XQ.INFO.
-	Runnable      *int64 `protobuf:"varint,8,opt,name=runnable,proto3,oneof" json:"runnable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Runnable *int64 `protobuf:"varint,8,opt,name=runnable,proto3,oneof" json:"runnable,omitempty"`
+	// Like runnable, for each type of job, once a consumer has read with TYPES. It has the 100 types with the most runnable jobs.
+	RunnableByType map[string]int64 `protobuf:"bytes,9,rep,name=runnable_by_type,json=runnableByType,proto3" json:"runnable_by_type,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GroupInfo) Reset() {
@@ -1389,6 +1391,13 @@ func (x *GroupInfo) GetRunnable() int64 {
 		return *x.Runnable
 	}
 	return 0
+}
+
+func (x *GroupInfo) GetRunnableByType() map[string]int64 {
+	if x != nil {
+		return x.RunnableByType
+	}
+	return nil
 }
 
 // The settings of a group, and their effects.
@@ -2517,7 +2526,7 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x13SetPositionResponse\"@\n" +
 	"\x10GroupInfoRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
-	"\x05group\x18\x02 \x01(\tR\x05group\"\xaf\x02\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\xc8\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tconsumers\x18\x02 \x01(\x03R\tconsumers\x12\x18\n" +
@@ -2526,7 +2535,11 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x03lag\x18\x05 \x01(\x03H\x00R\x03lag\x88\x01\x01\x120\n" +
 	"\x05rules\x18\x06 \x01(\v2\x1a.millrace.v1.DeliveryRulesR\x05rules\x12\x1d\n" +
 	"\abacklog\x18\a \x01(\x03H\x01R\abacklog\x88\x01\x01\x12\x1f\n" +
-	"\brunnable\x18\b \x01(\x03H\x02R\brunnable\x88\x01\x01B\x06\n" +
+	"\brunnable\x18\b \x01(\x03H\x02R\brunnable\x88\x01\x01\x12T\n" +
+	"\x10runnable_by_type\x18\t \x03(\v2*.millrace.v1.GroupInfo.RunnableByTypeEntryR\x0erunnableByType\x1aA\n" +
+	"\x13RunnableByTypeEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x06\n" +
 	"\x04_lagB\n" +
 	"\n" +
 	"\b_backlogB\v\n" +
@@ -2666,7 +2679,7 @@ func file_millrace_v1_groups_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_groups_proto_rawDescData
 }
 
-var file_millrace_v1_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_millrace_v1_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_millrace_v1_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),     // 0: millrace.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),    // 1: millrace.v1.CreateGroupResponse
@@ -2703,53 +2716,55 @@ var file_millrace_v1_groups_proto_goTypes = []any{
 	(*UpdateSettingsResponse)(nil), // 32: millrace.v1.UpdateSettingsResponse
 	(*RedriveRequest)(nil),         // 33: millrace.v1.RedriveRequest
 	(*RedriveResponse)(nil),        // 34: millrace.v1.RedriveResponse
-	(*Field)(nil),                  // 35: millrace.v1.Field
+	nil,                            // 35: millrace.v1.GroupInfo.RunnableByTypeEntry
+	(*Field)(nil),                  // 36: millrace.v1.Field
 }
 var file_millrace_v1_groups_proto_depIdxs = []int32{
-	35, // 0: millrace.v1.Delivery.fields:type_name -> millrace.v1.Field
+	36, // 0: millrace.v1.Delivery.fields:type_name -> millrace.v1.Field
 	2,  // 1: millrace.v1.ConsumeResponse.deliveries:type_name -> millrace.v1.Delivery
 	2,  // 2: millrace.v1.ReadGroupResponse.deliveries:type_name -> millrace.v1.Delivery
 	15, // 3: millrace.v1.PendingResponse.entries:type_name -> millrace.v1.PendingEntry
 	20, // 4: millrace.v1.GroupInfo.rules:type_name -> millrace.v1.DeliveryRules
-	19, // 5: millrace.v1.ListGroupsResponse.groups:type_name -> millrace.v1.GroupInfo
-	29, // 6: millrace.v1.UpdateSettingsRequest.settings:type_name -> millrace.v1.QueueSettings
-	0,  // 7: millrace.v1.Groups.Create:input_type -> millrace.v1.CreateGroupRequest
-	3,  // 8: millrace.v1.Groups.Consume:input_type -> millrace.v1.ConsumeRequest
-	5,  // 9: millrace.v1.Groups.Read:input_type -> millrace.v1.ReadGroupRequest
-	7,  // 10: millrace.v1.Groups.Acknowledge:input_type -> millrace.v1.AcknowledgeRequest
-	9,  // 11: millrace.v1.Groups.Release:input_type -> millrace.v1.ReleaseRequest
-	11, // 12: millrace.v1.Groups.Extend:input_type -> millrace.v1.ExtendRequest
-	13, // 13: millrace.v1.Groups.Pending:input_type -> millrace.v1.PendingRequest
-	16, // 14: millrace.v1.Groups.SetPosition:input_type -> millrace.v1.SetPositionRequest
-	18, // 15: millrace.v1.Groups.Info:input_type -> millrace.v1.GroupInfoRequest
-	25, // 16: millrace.v1.Groups.List:input_type -> millrace.v1.ListGroupsRequest
-	21, // 17: millrace.v1.Groups.Pause:input_type -> millrace.v1.PauseRequest
-	23, // 18: millrace.v1.Groups.Resume:input_type -> millrace.v1.ResumeRequest
-	27, // 19: millrace.v1.Groups.Delete:input_type -> millrace.v1.DeleteGroupRequest
-	30, // 20: millrace.v1.Groups.GetSettings:input_type -> millrace.v1.GetSettingsRequest
-	31, // 21: millrace.v1.Groups.UpdateSettings:input_type -> millrace.v1.UpdateSettingsRequest
-	33, // 22: millrace.v1.Groups.Redrive:input_type -> millrace.v1.RedriveRequest
-	1,  // 23: millrace.v1.Groups.Create:output_type -> millrace.v1.CreateGroupResponse
-	4,  // 24: millrace.v1.Groups.Consume:output_type -> millrace.v1.ConsumeResponse
-	6,  // 25: millrace.v1.Groups.Read:output_type -> millrace.v1.ReadGroupResponse
-	8,  // 26: millrace.v1.Groups.Acknowledge:output_type -> millrace.v1.AcknowledgeResponse
-	10, // 27: millrace.v1.Groups.Release:output_type -> millrace.v1.ReleaseResponse
-	12, // 28: millrace.v1.Groups.Extend:output_type -> millrace.v1.ExtendResponse
-	14, // 29: millrace.v1.Groups.Pending:output_type -> millrace.v1.PendingResponse
-	17, // 30: millrace.v1.Groups.SetPosition:output_type -> millrace.v1.SetPositionResponse
-	19, // 31: millrace.v1.Groups.Info:output_type -> millrace.v1.GroupInfo
-	26, // 32: millrace.v1.Groups.List:output_type -> millrace.v1.ListGroupsResponse
-	22, // 33: millrace.v1.Groups.Pause:output_type -> millrace.v1.PauseResponse
-	24, // 34: millrace.v1.Groups.Resume:output_type -> millrace.v1.ResumeResponse
-	28, // 35: millrace.v1.Groups.Delete:output_type -> millrace.v1.DeleteGroupResponse
-	29, // 36: millrace.v1.Groups.GetSettings:output_type -> millrace.v1.QueueSettings
-	32, // 37: millrace.v1.Groups.UpdateSettings:output_type -> millrace.v1.UpdateSettingsResponse
-	34, // 38: millrace.v1.Groups.Redrive:output_type -> millrace.v1.RedriveResponse
-	23, // [23:39] is the sub-list for method output_type
-	7,  // [7:23] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	35, // 5: millrace.v1.GroupInfo.runnable_by_type:type_name -> millrace.v1.GroupInfo.RunnableByTypeEntry
+	19, // 6: millrace.v1.ListGroupsResponse.groups:type_name -> millrace.v1.GroupInfo
+	29, // 7: millrace.v1.UpdateSettingsRequest.settings:type_name -> millrace.v1.QueueSettings
+	0,  // 8: millrace.v1.Groups.Create:input_type -> millrace.v1.CreateGroupRequest
+	3,  // 9: millrace.v1.Groups.Consume:input_type -> millrace.v1.ConsumeRequest
+	5,  // 10: millrace.v1.Groups.Read:input_type -> millrace.v1.ReadGroupRequest
+	7,  // 11: millrace.v1.Groups.Acknowledge:input_type -> millrace.v1.AcknowledgeRequest
+	9,  // 12: millrace.v1.Groups.Release:input_type -> millrace.v1.ReleaseRequest
+	11, // 13: millrace.v1.Groups.Extend:input_type -> millrace.v1.ExtendRequest
+	13, // 14: millrace.v1.Groups.Pending:input_type -> millrace.v1.PendingRequest
+	16, // 15: millrace.v1.Groups.SetPosition:input_type -> millrace.v1.SetPositionRequest
+	18, // 16: millrace.v1.Groups.Info:input_type -> millrace.v1.GroupInfoRequest
+	25, // 17: millrace.v1.Groups.List:input_type -> millrace.v1.ListGroupsRequest
+	21, // 18: millrace.v1.Groups.Pause:input_type -> millrace.v1.PauseRequest
+	23, // 19: millrace.v1.Groups.Resume:input_type -> millrace.v1.ResumeRequest
+	27, // 20: millrace.v1.Groups.Delete:input_type -> millrace.v1.DeleteGroupRequest
+	30, // 21: millrace.v1.Groups.GetSettings:input_type -> millrace.v1.GetSettingsRequest
+	31, // 22: millrace.v1.Groups.UpdateSettings:input_type -> millrace.v1.UpdateSettingsRequest
+	33, // 23: millrace.v1.Groups.Redrive:input_type -> millrace.v1.RedriveRequest
+	1,  // 24: millrace.v1.Groups.Create:output_type -> millrace.v1.CreateGroupResponse
+	4,  // 25: millrace.v1.Groups.Consume:output_type -> millrace.v1.ConsumeResponse
+	6,  // 26: millrace.v1.Groups.Read:output_type -> millrace.v1.ReadGroupResponse
+	8,  // 27: millrace.v1.Groups.Acknowledge:output_type -> millrace.v1.AcknowledgeResponse
+	10, // 28: millrace.v1.Groups.Release:output_type -> millrace.v1.ReleaseResponse
+	12, // 29: millrace.v1.Groups.Extend:output_type -> millrace.v1.ExtendResponse
+	14, // 30: millrace.v1.Groups.Pending:output_type -> millrace.v1.PendingResponse
+	17, // 31: millrace.v1.Groups.SetPosition:output_type -> millrace.v1.SetPositionResponse
+	19, // 32: millrace.v1.Groups.Info:output_type -> millrace.v1.GroupInfo
+	26, // 33: millrace.v1.Groups.List:output_type -> millrace.v1.ListGroupsResponse
+	22, // 34: millrace.v1.Groups.Pause:output_type -> millrace.v1.PauseResponse
+	24, // 35: millrace.v1.Groups.Resume:output_type -> millrace.v1.ResumeResponse
+	28, // 36: millrace.v1.Groups.Delete:output_type -> millrace.v1.DeleteGroupResponse
+	29, // 37: millrace.v1.Groups.GetSettings:output_type -> millrace.v1.QueueSettings
+	32, // 38: millrace.v1.Groups.UpdateSettings:output_type -> millrace.v1.UpdateSettingsResponse
+	34, // 39: millrace.v1.Groups.Redrive:output_type -> millrace.v1.RedriveResponse
+	24, // [24:40] is the sub-list for method output_type
+	8,  // [8:24] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_groups_proto_init() }
@@ -2768,7 +2783,7 @@ func file_millrace_v1_groups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_groups_proto_rawDesc), len(file_millrace_v1_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -173,7 +173,11 @@ type Job struct {
 	// True if a failed dependency blocks the job. It stays scheduled until that dependency succeeds, or the job is retried or cancelled.
 	Blocked *bool `protobuf:"varint,14,opt,name=blocked,proto3,oneof" json:"blocked,omitempty"`
 	// What the job waits for, if it is scheduled after other jobs. Such a job has no id and no due_ms.
-	Waits         *JobWaits `protobuf:"bytes,15,opt,name=waits,proto3,oneof" json:"waits,omitempty"`
+	Waits *JobWaits `protobuf:"bytes,15,opt,name=waits,proto3,oneof" json:"waits,omitempty"`
+	// The job's field "type". A group with a history records it at the first delivery.
+	Type *string `protobuf:"bytes,16,opt,name=type,proto3,oneof" json:"type,omitempty"`
+	// When the last attempt began, in Unix milliseconds. It needs a history.
+	StartedMs     *int64 `protobuf:"varint,17,opt,name=started_ms,json=startedMs,proto3,oneof" json:"started_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -311,6 +315,20 @@ func (x *Job) GetWaits() *JobWaits {
 		return x.Waits
 	}
 	return nil
+}
+
+func (x *Job) GetType() string {
+	if x != nil && x.Type != nil {
+		return *x.Type
+	}
+	return ""
+}
+
+func (x *Job) GetStartedMs() int64 {
+	if x != nil && x.StartedMs != nil {
+		return *x.StartedMs
+	}
+	return 0
 }
 
 // What a scheduled job waits for.
@@ -979,7 +997,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x0fNamedJobRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"\x93\x05\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\xe8\x05\n" +
 	"\x03Job\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tH\x00R\x02id\x88\x01\x01\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1f\n" +
@@ -999,7 +1017,10 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"R\rresultDropped\x88\x01\x01\x12\x17\n" +
 	"\x04name\x18\r \x01(\tH\vR\x04name\x88\x01\x01\x12\x1d\n" +
 	"\ablocked\x18\x0e \x01(\bH\fR\ablocked\x88\x01\x01\x120\n" +
-	"\x05waits\x18\x0f \x01(\v2\x15.millrace.v1.JobWaitsH\rR\x05waits\x88\x01\x01B\x05\n" +
+	"\x05waits\x18\x0f \x01(\v2\x15.millrace.v1.JobWaitsH\rR\x05waits\x88\x01\x01\x12\x17\n" +
+	"\x04type\x18\x10 \x01(\tH\x0eR\x04type\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"started_ms\x18\x11 \x01(\x03H\x0fR\tstartedMs\x88\x01\x01B\x05\n" +
 	"\x03_idB\v\n" +
 	"\t_attemptsB\v\n" +
 	"\t_consumerB\t\n" +
@@ -1015,7 +1036,9 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x05_nameB\n" +
 	"\n" +
 	"\b_blockedB\b\n" +
-	"\x06_waits\"\xe7\x01\n" +
+	"\x06_waitsB\a\n" +
+	"\x05_typeB\r\n" +
+	"\v_started_ms\"\xe7\x01\n" +
 	"\bJobWaits\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
 	"\x06always\x18\x02 \x01(\bR\x06always\x12\x1c\n" +

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -24,11 +25,13 @@ type Group struct {
 	Paused    bool           `json:"paused"`
 	Settings  []display.Text `json:"settings"`
 	Warning   display.Text   `json:"warning"` // why it lags, if the user may run MILLRACE STREAM
+
+	Types []stats.TypeBacklog `json:"runnable_by_type,omitempty"`
 }
 
 func groupOf(g *overview.Group) Group {
 	info := Group{Name: g.Name, Lag: int(g.Lag), Pending: g.Pending, Consumers: g.InAll, Paused: g.Rules.Paused, Settings: display.Texts(g.Settings)}
-	info.Missed = g.Missed
+	info.Missed, info.Types = g.Missed, g.Types
 	if g.Late {
 		info.Warning = display.Text("This group " + g.Why() + ". " + g.Cause(time.Now()))
 	}
@@ -93,6 +96,13 @@ func (i GroupInfo) String() string {
 	text := t.String()
 	if i.Group.Warning != "" {
 		text += "\n" + ansi.Wordwrap(i.Group.Warning.String(), 79, "") + "\n"
+	}
+	if len(i.Group.Types) > 0 {
+		t = newTable("JOB TYPE", "RUNNABLE")
+		for _, backlog := range i.Group.Types {
+			t.add(backlog.Type, backlog.Runnable)
+		}
+		text += "\n" + t.String()
 	}
 	if len(i.Consumers) == 0 {
 		return text

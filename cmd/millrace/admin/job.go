@@ -27,6 +27,7 @@ type Job struct {
 	Attempts      *int64        `json:"attempts"`
 	Consumer      display.Text  `json:"consumer"`
 	DueMs         int64         `json:"due_ms"`
+	StartedMs     int64         `json:"started_ms"` // of the last attempt
 	FinishedMs    int64         `json:"finished_ms"`
 	Error         display.Text  `json:"error"`
 	Progress      *display.Text `json:"progress"`
@@ -42,15 +43,16 @@ type Job struct {
 func jobOf(group string, j xqreply.Job) Job {
 	return Job{
 		ID: j.ID, Group: display.Text(group), State: j.State, Attempts: j.Attempts, Consumer: display.Text(j.Consumer),
-		DueMs: j.Due, FinishedMs: j.Finished, Error: display.Text(j.Error),
+		DueMs: j.Due, StartedMs: j.Started, FinishedMs: j.Finished, Error: display.Text(j.Error),
 		Progress: (*display.Text)(j.Progress), Result: (*display.Text)(j.Result), ResultDropped: j.ResultDropped,
 		DeadID: j.DeadID, RedrivenAs: j.RedrivenAs, Failed: attemptsOf(j.Failed), Waits: waitsOf(j.Waits),
+		Contents: Contents{Type: display.Text(j.Type)},
 	}
 }
 
 func fullJobOf(group string, full xq.FullJob) Job {
 	j := jobOf(group, full.Job)
-	j.Contents = contentsOf(full.Fields)
+	j.Contents = contentsOf(full.KnownFields())
 	return j
 }
 
@@ -62,7 +64,8 @@ func (j Job) String() string {
 	t := table{
 		{"id", j.ID}, {"type", j.Type.String()}, {"data", j.Data.String()},
 		{"group", j.Group.String()}, {"state", j.State}, {"attempts", formatOptional(j.Attempts)},
-		{"consumer", j.Consumer.String()}, {"due", formatTime(j.DueMs)}, {"finished", formatTime(j.FinishedMs)},
+		{"consumer", j.Consumer.String()}, {"due", formatTime(j.DueMs)},
+		{"started", formatTime(j.StartedMs)}, {"finished", formatTime(j.FinishedMs)},
 		{"progress", formatOptional(j.Progress)}, {"result", result},
 		{"dead letter", j.DeadID}, {"redriven as", j.RedrivenAs},
 	}

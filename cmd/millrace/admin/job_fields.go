@@ -15,7 +15,7 @@ import (
 // maxShownData is the length of Contents.Data, in bytes.
 const maxShownData = 256
 
-// Contents is what a job is about. It is empty if the job's entry is gone or unreadable.
+// Contents is what a job is about. If the job's entry is gone or unreadable, it has at most the type.
 type Contents struct {
 	Type display.Text `json:"type"` // the field type
 	Data display.Text `json:"data"` // the start of the field data, or else of all other fields

@@ -82,7 +82,7 @@ func (l JobList) formatCounts() string {
 		notes += deadLettersHint
 	}
 	if l.filtered {
-		notes += "A finished job matches only while its entry or dead letter exists.\n"
+		notes += "A finished job whose entry and dead letter are gone matches only by its type.\n"
 	}
 	if notes != "" {
 		notes = "\n" + notes

@@ -13,12 +13,13 @@ type classKey struct {
 	more    string // the other keys
 	group   string
 	member  string
+	types   TypeSet
 	minIdle int64
 
 	addressed, exclusive, unfinished, job bool
 }
 
-// class is a set of waiters that wait for the same pending entries: those with the same keys, group and idle time. When an entry may
+// class is a set of waiters that wait for the same pending entries: those with the same keys, group, types and idle time. When an entry may
 // have become idle, one member polls on behalf of all. Otherwise 999 of a thousand waiters for the same entry would poll in vain.
 type class struct {
 	classKey
@@ -164,7 +165,7 @@ func pollsBefore(a, b *class) bool {
 }
 
 func (w *Waiter) classKey() classKey {
-	q := classKey{first: w.Keys[0], group: w.Group, member: w.Member, minIdle: w.MinIdle, job: w.Job != nil}
+	q := classKey{first: w.Keys[0], group: w.Group, member: w.Member, types: w.Types, minIdle: w.MinIdle, job: w.Job != nil}
 	q.addressed, q.exclusive, q.unfinished = w.Addressed, w.Exclusive, w.Unfinished
 	if len(w.Keys) == 1 {
 		return q

@@ -52,6 +52,8 @@ type Wait struct {
 	Addressed bool
 	// Exclusive is set if only one consumer of the group is served. The waiter then queues only with those of the same Member.
 	Exclusive bool
+	// Types are the types of jobs that the waiter accepts. With Exclusive, it accepts all.
+	Types TypeSet
 	// Unfinished marks a command without BLOCK that must run again, because its work takes several log entries.
 	Unfinished bool
 	// Continues is set while the command has such work left, with or without BLOCK. It may yet find existing data.
@@ -91,7 +93,7 @@ type Registry struct {
 	polls   *trees.Tree[*class] // poll schedule: classes ordered by poll time; allocated lazily
 }
 
-// keyQueues holds the waiters of one key: one queue for XREAD, one per group for XREADGROUP, and one per kind for commands that pop
+// keyQueues holds the waiters of one key: one queue for XREAD, one per group and set of types for XREADGROUP, and one per kind for commands that pop
 // elements.
 type keyQueues struct {
 	shared            queue
@@ -109,7 +111,7 @@ func (q *keyQueues) empty() bool {
 	return q.shared.empty() && len(q.groups)+len(q.addressed) == 0 && len(q.pops) == 0 && q.jobs == nil
 }
 
-type groupQueues map[Address]*groupQueue
+type groupQueues map[Address][]*groupQueue
 
 func (q *keyQueues) groupsOf(w *Waiter) *groupQueues {
 	if w.Addressed {
@@ -118,9 +120,17 @@ func (q *keyQueues) groupsOf(w *Waiter) *groupQueues {
 	return &q.groups
 }
 
-// groupQueue holds the waiters of one group for one key. Waiters that accept released entries are also in a second queue, so that the
-// first of them can be found quickly.
-type groupQueue struct{ all, released queue }
+// groupQueue holds the waiters of one group and one set of types for one key. Waiters that accept released entries are
+// also in a second queue, so that the first of them can be found quickly.
+type groupQueue struct {
+	types         TypeSet
+	all, released queue
+}
+
+// indexOf returns the index of a waiter's queue among those of its address, or -1.
+func indexOf(queues []*groupQueue, w *Waiter) int {
+	return slices.IndexFunc(queues, func(g *groupQueue) bool { return g.types == w.Types })
+}
 
 type queue struct {
 	order *trees.Tree[*Waiter] // may be nil if empty
@@ -244,7 +254,7 @@ func (r *Registry) EachShared(k Key, fn func(*Waiter)) {
 	}
 }
 
-// EachFirst calls fn, for each group in the scope, with its first waiter. The calls are in order of arrival, so they do not depend on
+// EachFirst calls fn, for each queue of a group in the scope, with its first waiter. The calls are in order of arrival, so they do not depend on
 // map iteration order.
 func (r *Registry) EachFirst(s Signal, fn func(*Waiter)) {
 	r.eachFirst(s, fn, func(g *groupQueue) *queue { return &g.all })
@@ -256,24 +266,24 @@ func (r *Registry) eachFirst(s Signal, fn func(*Waiter), of func(*groupQueue) *q
 		return
 	}
 	first := make([]*Waiter, 0, 4)
-	add := func(g *groupQueue) {
-		if w, ok := of(g).first(); ok {
-			first = append(first, w)
+	add := func(at Address, queues []*groupQueue) {
+		for _, g := range queues {
+			if w, ok := of(g).first(); ok && (at.Exclusive || g.types.Accepts(s.jobType)) {
+				first = append(first, w)
+			}
 		}
 	}
 	switch s.reach {
 	case addressed:
-		if g := l.addressed[s.to]; g != nil {
-			add(g)
-		}
+		add(s.to, l.addressed[s.to])
 	case everyone:
-		for _, g := range l.addressed {
-			add(g)
+		for at, queues := range l.addressed {
+			add(at, queues)
 		}
 		fallthrough
 	case unaddressed:
-		for _, g := range l.groups {
-			add(g)
+		for at, queues := range l.groups {
+			add(at, queues)
 		}
 	}
 	slices.SortFunc(first, func(a, b *Waiter) int { return cmp.Compare(a.number, b.number) })
@@ -327,14 +337,17 @@ func (q *keyQueues) enqueue(w *Waiter) {
 		return
 	}
 	groups := q.groupsOf(w)
-	g := (*groups)[w.Address()]
-	if g == nil {
+	queues := (*groups)[w.Address()]
+	i := indexOf(queues, w)
+	if i < 0 {
 		if *groups == nil {
 			*groups = make(groupQueues, 1)
 		}
-		g = &groupQueue{}
-		(*groups)[w.Address()] = g
+		i, queues = len(queues), append(queues, &groupQueue{types: w.Types})
+		(*groups)[w.Address()] = queues
 	}
+
+	g := queues[i]
 	g.all.add(w)
 	if w.AcceptsReleased {
 		g.released.add(w)
@@ -354,16 +367,23 @@ func (q *keyQueues) dequeue(w *Waiter) {
 		return
 	}
 	groups := q.groupsOf(w)
-	g := (*groups)[w.Address()]
-	if g == nil {
+	queues := (*groups)[w.Address()]
+	i := indexOf(queues, w)
+	if i < 0 {
 		return // already removed, because the command names the key twice
 	}
+
+	g := queues[i]
 	g.all.remove(w)
 	if w.AcceptsReleased {
 		g.released.remove(w)
 	}
-	if g.all.empty() {
+	switch {
+	case !g.all.empty():
+	case len(queues) == 1:
 		delete(*groups, w.Address())
+	default:
+		(*groups)[w.Address()] = slices.Delete(queues, i, i+1)
 	}
 }
 

@@ -147,4 +147,6 @@ const (
 	TrimSparesJobs  = 10 // Retention leaves the pending entries of work queues alone, even if a command has deleted their entries.
 	MissedEntries   = 10 // A group counts the entries that retention deletes too early. With many groups, maintenance does that trim.
 	UserHistory     = 10 // The state records what users have lost, and the requirepass of each node.
+	JobTypes        = 10 // XREADGROUP has TYPES. A history records each job's type, and the start of its last attempt.
+	DistinctJobs    = 10 // XQ.SCHEDULE has SAMETYPE. After the due time, DEDUP without ONCE compares the fields.
 )

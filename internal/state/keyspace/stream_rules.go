@@ -14,12 +14,16 @@ type RuleIndex struct {
 	Filters filter.Index
 	Sorting []string // the groups with sub-queues
 	All     []string
+	ByType  bool // some group sorts by type
 	byGroup map[string]*filter.Filter
 	fields  []filteredField // the first two that any filter examines
 	built   sync.Once
 }
 
 type filteredField struct{ name, group string }
+
+// KeyName returns the name of the stream's key.
+func (s *StreamValue) KeyName() string { return s.name }
 
 // HasRules reports whether a group of the stream has delivery rules.
 func (s *StreamValue) HasRules() bool { return s.rules != nil }
@@ -38,7 +42,8 @@ func (s *StreamValue) RuleIndex() *RuleIndex {
 			f, _ := filter.Decode(g.group.Policy().Filter)
 			x.addFilter(g.name, f)
 			x.All = append(x.All, g.name)
-			if _, sorts := g.group.Policy().SortedBy(); sorts {
+			x.ByType = x.ByType || groups.SortsByType(g.group)
+			if groups.HasSubqueues(g.group) {
 				x.Sorting = append(x.Sorting, g.name)
 			}
 		}
@@ -83,7 +88,8 @@ func (s *StreamValue) FiltersBesides(field string) (group string, ok bool) {
 	return "", false
 }
 
-// RulesChanged must be called after a group has gained, changed or lost delivery rules, ORDERBY or ACKWAIT.
+// RulesChanged must be called after a group has gained, changed or lost delivery rules, ORDERBY or ACKWAIT, or has
+// begun to sort by type.
 func (s *StreamValue) RulesChanged() {
 	s.findQueues()
 	s.outdated = slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return groups.NeedsUpgrade(g.group) })

@@ -109,6 +109,9 @@ var checks = []check{
 	})},
 	{Late, bad, (*Report).checkLateGroups},
 	{"jobs-time-out", warning, (*Report).checkTimeouts},
+	{"job-type-unserved", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
+		return when(w.UnservedType != "", "has had no delivery of its jobs of type "+w.UnservedType.Short()+" for over 5 minutes", unservedAdvice)
+	})},
 	{"jobs-returned", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.Circling != "", "has jobs that workers keep returning without an attempt, such as "+w.Circling+": "+w.CirclingError.String(),
 			"If no worker knows their type, deploy one and retry them, or cancel them with millrace job cancel --filter type=NAME.")

@@ -93,7 +93,8 @@ func (r *Report) checkWaitingIndexes() {
 		if w.Group != "" {
 			f.About = groupName(w.Stream, w.Group)
 			f.Says = "waits for memory to sort its backlog"
-			f.More = "Writes continue, but the group selects only among its oldest jobs. Raise maxmemory, and sorting resumes."
+			f.More = "Writes continue, but the group selects only among its oldest jobs, so those of one type can hide all others. " +
+				"Raise maxmemory, and sorting resumes."
 		}
 		r.add(f)
 	}

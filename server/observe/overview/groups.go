@@ -123,6 +123,8 @@ func (r *Report) lateGroup(s *Stream, g *Group) Finding {
 	return i
 }
 
+const unservedAdvice = "Start or add workers for that type. If it is obsolete, cancel its jobs with millrace job cancel --filter type=NAME."
+
 // isBehind reports whether a late group is late because of undelivered entries rather than pending ones.
 func (g *Group) isBehind() bool { return g.Behind >= g.Stuck || g.Behind > 60 }
 
@@ -163,6 +165,8 @@ func (g *Group) cause(now time.Time) string {
 		return silence
 	case inactive == g.InAll:
 		return "No consumer has read since " + display.Clock(now.Add(-seconds(latest)), now) + "."
+	case g.UnservedType != "":
+		return "No consumer takes its jobs of type " + g.UnservedType.Short() + ". " + unservedAdvice
 	case g.LongRun.ID != "":
 		return "It has been running " + g.describeLongRun() + ". " + longRunAdvice
 	case g.Blocked:

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/streamstats"
@@ -391,6 +392,27 @@ func TestJobThatWorkersKeepReturningIsReported(t *testing.T) {
 	if got := circling(); got != "" {
 		t.Errorf("after a real attempt: got %q", got)
 	}
+}
+
+func TestTypeWithoutADeliveryIsReportedAfterFiveMinutes(t *testing.T) {
+	m := queueWith(t, feature.Newest, "", "")
+	m.expect(t, "XADD jobs 1 type mail\nXREADGROUP GROUP g c TYPES 1 report STREAMS jobs >\n~")
+	check := func(when string, want display.Text) {
+		var got display.Text
+		for _, w := range (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, MayLag: aMinute}) {
+			got += w.UnservedType
+		}
+		if shown := m.firstQueue().UnservedType; got != want || shown != want {
+			t.Errorf("%s: got %q and %q, want %q", when, got, shown, want)
+		}
+	}
+
+	m.now += 4 * 60_000
+	check("after four minutes", "")
+	m.now += 60_000
+	check("after five minutes", "mail")
+	m.expect(t, "XREADGROUP GROUP g c TYPES 1 mail STREAMS jobs > => (1-0)")
+	check("after the delivery", "")
 }
 
 func TestOptionalKeyOfTypedJobsIsNotMissing(t *testing.T) {

@@ -261,7 +261,7 @@ func (z *summarizer) stream(k *keyspace.Key) summary {
 			b.added = addedRecently(z.StreamOptions, z.db, k.Name(), s)
 		}
 		z.addGroups(&sum, &b, s)
-		z.eachWarning(k, func(w stats.GroupWarning) { sum.warned = rank{1, string(w.Stream)} })
+		z.eachWarning(k, endOfTime, func(w stats.GroupWarning) { sum.warned = rank{1, string(w.Stream)} })
 		if s.InTopic() {
 			return sum
 		}

@@ -1,6 +1,7 @@
 package streamstats
 
 import (
+	"math"
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
@@ -40,15 +41,16 @@ func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) 
 		opens := func(s *summary) bool {
 			return s.warned.value > 0 && (db < last.Database || db == last.Database && s.warned.name <= string(last.Stream))
 		}
-		t.walk(opens, func(k *keyspace.Key) { t.in.eachWarning(k, add) })
+		t.walk(opens, func(k *keyspace.Key) { t.in.eachWarning(k, o.Now, add) })
 	}
 	compact()
 	return all
 }
 
 // eachWarning measures a stream and its groups, and calls fn for those that need an operator. Which
-// streams have a warning is cached until they change, so that must not depend on the time.
-func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
+// streams can have a warning is cached until they change. So only a warning that time alone causes may
+// depend on now, and the cache passes endOfTime.
+func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.GroupWarning)) {
 	report := func(group string, w stats.GroupWarning) {
 		if w != (stats.GroupWarning{}) {
 			w.Database, w.Stream, w.Group = z.db, display.Text(topic.NameOf(k.Name())), display.Text(group)
@@ -73,6 +75,7 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 			Parked:       g.Parked(),
 			HeldLimit:    heldLimit(z.view, s, g),
 			ReordersKey:  reorderedKey(s, g.Policy()),
+			UnservedType: unservedType(g, now),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
 		}
 		if recent := g.Tally().Missed.Recent; recent > 0 && missing < maxMissingGroups {
@@ -103,6 +106,20 @@ func (z *summarizer) eachWarning(k *keyspace.Key, fn func(stats.GroupWarning)) {
 		}
 		report("", stats.GroupWarning{TrimsKeys: firstLimit(s.Retention())})
 	}
+}
+
+// unservedAfter is how long the runnable jobs of a type must have had no delivery, in ms. A rolling
+// deployment takes less.
+const unservedAfter = 5 * 60_000
+
+const endOfTime = math.MaxInt64
+
+// unservedType returns GroupWarning.UnservedType.
+func unservedType(g *groups.Group, now int64) display.Text {
+	if jobType, since, ok := groups.UnservedType(g); ok && now-since >= unservedAfter {
+		return display.Text(jobType)
+	}
+	return ""
 }
 
 // reorderedKey returns GroupWarning.ReordersKey.

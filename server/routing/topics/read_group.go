@@ -42,7 +42,7 @@ func (src *source) readsHistory() bool {
 func newGroupRead(r *reading) *groupRead {
 	for _, src := range r.sources {
 		if src.topic != nil && !src.readsHistory() {
-			src.reader = src.topic.readers.of(r.Group, r.Consumer)
+			src.reader = src.topic.readers.of(r.Group, r.Consumer, r.Types)
 		}
 	}
 	return &groupRead{reading: r}

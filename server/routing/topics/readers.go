@@ -40,8 +40,13 @@ type reader struct {
 	announced, announceEvery atomic.Int64
 }
 
-func (rs *readers) of(group, consumer []byte) *reader {
+// of returns a reader. Those with other types count as another group, because they compete for other jobs.
+func (rs *readers) of(group, consumer []byte, types [][]byte) *reader {
 	name := readerName{maphash.Bytes(nameSeed, group), maphash.Bytes(nameSeed, consumer)}
+	for _, jobType := range types {
+		name.group += maphash.Bytes(nameSeed, jobType)
+	}
+
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if r := rs.known[name]; r != nil {

@@ -49,6 +49,11 @@ func schedule(c *call) (merge.Value, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, shard := range before {
+		if err := commands.CheckSameType(c.args, s.found[shard]); err != nil {
+			return nil, err
+		}
+	}
 	if len(before) > 0 && !slices.Contains(before, s.own) {
 		s.args, err = commands.InheritDue(c.args, s.found[before[0]])
 		if err != nil {

@@ -97,6 +97,8 @@ func visibleJob(ctx context.Context, job xqreply.Job) *millracev1.Job {
 	m.Attempts = job.Attempts
 	m.Consumer = unlessZero(textOf(job.Consumer))
 	m.DueMs = unlessZero(job.Due)
+	m.Type = unlessZero(textOf(job.Type))
+	m.StartedMs = unlessZero(job.Started)
 	m.FinishedMs = unlessZero(job.Finished)
 	m.Error = optionalBytes(unlessZero(job.Error))
 	m.DeadId = unlessZero(job.DeadID)

@@ -128,7 +128,7 @@ func (l *jobList) load(r *request, p subject) error {
 			if j.Waits != nil {
 				when = xq.DescribeWaits(j.Waits)
 			}
-			l.Rows = append(l.Rows, jobRow{job{j.Job}, entryWith(j.Fields), ageOf(j.ID, r.now()), when})
+			l.Rows = append(l.Rows, jobRow{job{j.Job}, entryWith(j.KnownFields()), ageOf(j.ID, r.now()), when})
 		}
 		l.Next = next
 		if next == "" || len(l.Rows) >= maxShownJobs {

@@ -98,6 +98,7 @@ func (j job) facts(now time.Time) []stat {
 		{"Attempts", ""},
 		{"Added", timeOf(j.ID, now)},
 		{"Next attempt", timeOf(strconv.FormatInt(j.Due, 10), now)},
+		{"Started", timeOf(strconv.FormatInt(j.Started, 10), now)},
 		{"Finished", timeOf(strconv.FormatInt(j.Finished, 10), now)},
 	}
 	if j.State == xqreply.JobScheduled {
@@ -105,6 +106,7 @@ func (j job) facts(now time.Time) []stat {
 	} else if j.Attempts != nil {
 		all[0].Value = display.Number(*j.Attempts)
 	}
+	all = slices.Insert(all, 0, stat{"Type", display.Text(j.Type).Short()})
 	return slices.DeleteFunc(all, func(s stat) bool { return s.Value == "" })
 }
 

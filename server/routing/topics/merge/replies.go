@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -187,6 +188,9 @@ func (v Value) Timings() map[int]*scheduled.Entry {
 		e := &scheduled.Entry{At: fields[1].Int(), Every: fields[2].Int()}
 		if len(fields[3].Text()) > 0 {
 			e.Cron = &scheduled.Cron{Rule: string(fields[3].Text()), Zone: string(fields[4].Text())}
+		}
+		if len(fields) > 5 { // a node of release 0.9.0 omits the type
+			e.Fields = [][]byte{[]byte(groups.TypeField), fields[5].Text()}
 		}
 		all[int(fields[0].Int())] = e
 	}

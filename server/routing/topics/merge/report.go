@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -67,10 +69,28 @@ func (r Report) rule(f Field) Func {
 		return highest
 	case "blocked-by":
 		return without(Text(""), First)
+	case "runnable-by-type":
+		return r.typeBacklogs
 	case "owner":
 		return without(Text(""), common)
 	}
 	return Sum
+}
+
+// typeBacklogs merges the maps of runnable-by-type.
+func (r Report) typeBacklogs(shards []Value) Value {
+	var all []stats.TypeBacklog
+	for _, shard := range shards {
+		for _, f := range shard.Record() {
+			all = append(all, stats.TypeBacklog{Type: display.Text(f.Name), Runnable: f.Value.Int()})
+		}
+	}
+
+	var merged Record
+	for _, t := range stats.LargestBacklogs(all) {
+		merged = append(merged, Field{string(t.Type), Int(t.Runnable)})
+	}
+	return merged.Encode(r.Proto)
 }
 
 // without ignores null and the value that means "none", unless there is no other.
