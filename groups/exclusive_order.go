@@ -117,8 +117,8 @@ func (r *Rules) releaseSuspects(failed Pending, until int64) {
 	})
 	r.g.releaseUntried(others)
 	for _, id := range others {
-		if value, flags, ok := s.valueOf(id); ok {
-			s.values.insert(&row{id.Ms, id.Seq, value, flags | suspect})
+		if of, flags, ok := s.classOf(id); ok {
+			s.values.insert(&row{id.Ms, id.Seq, of.value, flags | suspect, uint64(of.jobType)})
 			s.promote(id)
 		}
 	}

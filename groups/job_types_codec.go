@@ -2,6 +2,7 @@ package groups
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
 )
@@ -79,7 +80,7 @@ func (g *Group) checkTypes() error {
 	for id, got := range g.types.byID {
 		got.name, got.unservedSince = "", 0
 		if got != want[id] {
-			return errors.New("invariant 15: the jobs of a type are miscounted")
+			return fmt.Errorf("invariant 15: type %d has counted %+v, but has %+v", id, got, want[id])
 		}
 	}
 	return nil

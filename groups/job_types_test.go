@@ -78,6 +78,17 @@ func TestTypeBeyondTheLimitsGoesToAnyReader(t *testing.T) {
 	must.OK(t, st.g.Check())
 }
 
+func TestJobsOfAFailedOwnerKeepTheirTypes(t *testing.T) {
+	st := newTypedStepper(groups.Policy{AckWait: 100, Ordered: true, OrderBy: "k", Exclusive: true})
+	st.add("type a k 1")
+	st.add("type b k 2")
+	st.read(2, groups.StepBudget)
+
+	st.now += 100
+	st.read(1, groups.StepBudget)
+	must.OK(t, st.g.Check())
+}
+
 func TestUnservedTypeCountsFromItsLastDelivery(t *testing.T) {
 	st := newTypedStepper(groups.Policy{AckWait: 1 << 30})
 	st.add("type mail")

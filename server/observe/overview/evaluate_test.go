@@ -209,7 +209,7 @@ func TestFindings(t *testing.T) {
 		{"jobs-time-out", "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
 		{"job-type-unserved", "s / g has had no delivery of its jobs of type mail for over 5 minutes. Start or add workers", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", UnservedType: "mail"}}
-		}, nil},
+		}, none},
 		{"jobs-returned", "s / g has jobs that workers keep returning without an attempt, such as 1-0: no handler. If no worker", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", Circling: "1-0", CirclingError: "no handler"}}
 		}, none},
