@@ -36,6 +36,17 @@ func TestJobCommandsWithAFilter(t *testing.T) {
 	})
 }
 
+func TestTypesOfFinishedAndRunnableJobs(t *testing.T) {
+	const finish = "XREADGROUP GROUP g d COUNT 2 TYPES 1 sms STREAMS q >; XACKDEL q g IDS 1 6-1; XQ.ABORT q 5-1"
+	playJobRows(t, []jobRow{
+		{typedJobs + "; " + finish, 0, "job list q done --filter type=sms", "6-1 sms"},
+		{"", 0, "job list q --filter type=mail", "waiting 1 running 0 retrying 0 parked 0 done 0 dead 0 cancelled 1"},
+		{"", 0, "job list q done --filter type=sms --filter data=1", "No done jobs match"},
+		{"", 0, "job show q 6-1", "type sms group g state done attempts 1 consumer d started"},
+		{"", 0, "group info q g", "JOB TYPE RUNNABLE mail 1 sms 0"},
+	})
+}
+
 func TestDeletingAGroupCountsTheJobsThatWouldRunAgain(t *testing.T) {
 	playJobRows(t, []jobRow{
 		{"XACK q g 1-1 2-1", 64, "group delete q g", "would then run up to 2 finished jobs again"},

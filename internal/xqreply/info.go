@@ -1,6 +1,7 @@
 package xqreply
 
 import (
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/stats"
 )
@@ -28,7 +29,7 @@ type Group struct {
 	InFlight, Held, Deliveries, Acked, Dead     int64
 	Paused                                      bool
 	Runnable                                    *int64 // nil below feature level 9
-	RunnableByType                              map[string]int64
+	RunnableByType                              []stats.TypeBacklog
 
 	HistoryJobs, HistoryBytes int64
 	HistorySince              int64 // Unix ms, or 0 without finished jobs
@@ -66,19 +67,15 @@ func groupOf(f redisconn.Fields) Group {
 		Backlog: stats.BacklogOf(f.Int), LagBlocked: f.Int("lag-blocked"), Parked: f.Int("parked"),
 		InFlight: f.Int("in-flight"), Held: f.Int("held"), Deliveries: f.Int("deliveries"), Acked: f.Int("acked"), Dead: f.Int("dead"),
 		Skipped: f.Int("skipped"), Expired: f.Int("expired"), Epoch: f.Int("epoch"),
-		Runnable: optional[int64](f["runnable"]), RunnableByType: countsIn(f["runnable-by-type"]),
+		Runnable: optional[int64](f["runnable"]), RunnableByType: typeBacklogsIn(f["runnable-by-type"]),
 		HistoryJobs: f.Int("history-jobs"), HistoryBytes: f.Int("history-bytes"), HistorySince: f.Int("history-since"),
 	}
 }
 
-// countsIn decodes a map of numbers. It returns nil for an empty one.
-func countsIn(value any) (counts map[string]int64) {
+func typeBacklogsIn(value any) (all []stats.TypeBacklog) {
 	f := redisconn.FieldsOf(value)
 	for name := range f {
-		if counts == nil {
-			counts = make(map[string]int64, len(f))
-		}
-		counts[name] = f.Int(name)
+		all = append(all, stats.TypeBacklog{Type: display.Text(name), Runnable: f.Int(name)})
 	}
-	return counts
+	return stats.LargestBacklogs(all)
 }

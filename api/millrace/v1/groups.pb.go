@@ -1302,7 +1302,7 @@ type GroupInfo struct {
 	// Use it for autoscaling. Absent if the user may not run XQ.INFO.
 	Runnable *int64 `protobuf:"varint,8,opt,name=runnable,proto3,oneof" json:"runnable,omitempty"`
 	// Like runnable, for each type of job, once a consumer has read with TYPES. It has the 100 types with the most runnable jobs.
-	RunnableByType map[string]int64 `protobuf:"bytes,9,rep,name=runnable_by_type,json=runnableByType,proto3" json:"runnable_by_type,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	RunnableByType []*TypeBacklog `protobuf:"bytes,9,rep,name=runnable_by_type,json=runnableByType,proto3" json:"runnable_by_type,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1393,11 +1393,64 @@ func (x *GroupInfo) GetRunnable() int64 {
 	return 0
 }
 
-func (x *GroupInfo) GetRunnableByType() map[string]int64 {
+func (x *GroupInfo) GetRunnableByType() []*TypeBacklog {
 	if x != nil {
 		return x.RunnableByType
 	}
 	return nil
+}
+
+// The runnable jobs of one type.
+type TypeBacklog struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	Runnable      int64                  `protobuf:"varint,2,opt,name=runnable,proto3" json:"runnable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TypeBacklog) Reset() {
+	*x = TypeBacklog{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TypeBacklog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TypeBacklog) ProtoMessage() {}
+
+func (x *TypeBacklog) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TypeBacklog.ProtoReflect.Descriptor instead.
+func (*TypeBacklog) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *TypeBacklog) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *TypeBacklog) GetRunnable() int64 {
+	if x != nil {
+		return x.Runnable
+	}
+	return 0
 }
 
 // The settings of a group, and their effects.
@@ -1425,7 +1478,7 @@ type DeliveryRules struct {
 
 func (x *DeliveryRules) Reset() {
 	*x = DeliveryRules{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[20]
+	mi := &file_millrace_v1_groups_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1437,7 +1490,7 @@ func (x *DeliveryRules) String() string {
 func (*DeliveryRules) ProtoMessage() {}
 
 func (x *DeliveryRules) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[20]
+	mi := &file_millrace_v1_groups_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1450,7 +1503,7 @@ func (x *DeliveryRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRules.ProtoReflect.Descriptor instead.
 func (*DeliveryRules) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeliveryRules) GetSettings() []string {
@@ -1528,7 +1581,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[21]
+	mi := &file_millrace_v1_groups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1593,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[21]
+	mi := &file_millrace_v1_groups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1606,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PauseRequest) GetStream() string {
@@ -1585,7 +1638,7 @@ type PauseResponse struct {
 
 func (x *PauseResponse) Reset() {
 	*x = PauseResponse{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[22]
+	mi := &file_millrace_v1_groups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1597,7 +1650,7 @@ func (x *PauseResponse) String() string {
 func (*PauseResponse) ProtoMessage() {}
 
 func (x *PauseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[22]
+	mi := &file_millrace_v1_groups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1610,7 +1663,7 @@ func (x *PauseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseResponse.ProtoReflect.Descriptor instead.
 func (*PauseResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{22}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{23}
 }
 
 type ResumeRequest struct {
@@ -1623,7 +1676,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[23]
+	mi := &file_millrace_v1_groups_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1688,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[23]
+	mi := &file_millrace_v1_groups_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1701,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{23}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ResumeRequest) GetStream() string {
@@ -1673,7 +1726,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[24]
+	mi := &file_millrace_v1_groups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1738,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[24]
+	mi := &file_millrace_v1_groups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1751,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{24}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{25}
 }
 
 type ListGroupsRequest struct {
@@ -1710,7 +1763,7 @@ type ListGroupsRequest struct {
 
 func (x *ListGroupsRequest) Reset() {
 	*x = ListGroupsRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[25]
+	mi := &file_millrace_v1_groups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1722,7 +1775,7 @@ func (x *ListGroupsRequest) String() string {
 func (*ListGroupsRequest) ProtoMessage() {}
 
 func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[25]
+	mi := &file_millrace_v1_groups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1735,7 +1788,7 @@ func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{25}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListGroupsRequest) GetStream() string {
@@ -1754,7 +1807,7 @@ type ListGroupsResponse struct {
 
 func (x *ListGroupsResponse) Reset() {
 	*x = ListGroupsResponse{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[26]
+	mi := &file_millrace_v1_groups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1766,7 +1819,7 @@ func (x *ListGroupsResponse) String() string {
 func (*ListGroupsResponse) ProtoMessage() {}
 
 func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[26]
+	mi := &file_millrace_v1_groups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1779,7 +1832,7 @@ func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{26}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListGroupsResponse) GetGroups() []*GroupInfo {
@@ -1799,7 +1852,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[27]
+	mi := &file_millrace_v1_groups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +1864,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[27]
+	mi := &file_millrace_v1_groups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +1877,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{27}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeleteGroupRequest) GetStream() string {
@@ -1850,7 +1903,7 @@ type DeleteGroupResponse struct {
 
 func (x *DeleteGroupResponse) Reset() {
 	*x = DeleteGroupResponse{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[28]
+	mi := &file_millrace_v1_groups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1862,7 +1915,7 @@ func (x *DeleteGroupResponse) String() string {
 func (*DeleteGroupResponse) ProtoMessage() {}
 
 func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[28]
+	mi := &file_millrace_v1_groups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +1928,7 @@ func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupResponse.ProtoReflect.Descriptor instead.
 func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{28}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeleteGroupResponse) GetDeleted() bool {
@@ -1936,7 +1989,7 @@ type QueueSettings struct {
 
 func (x *QueueSettings) Reset() {
 	*x = QueueSettings{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[29]
+	mi := &file_millrace_v1_groups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1948,7 +2001,7 @@ func (x *QueueSettings) String() string {
 func (*QueueSettings) ProtoMessage() {}
 
 func (x *QueueSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[29]
+	mi := &file_millrace_v1_groups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1961,7 +2014,7 @@ func (x *QueueSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueSettings.ProtoReflect.Descriptor instead.
 func (*QueueSettings) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{29}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *QueueSettings) GetAckWaitMs() int64 {
@@ -2135,7 +2188,7 @@ type GetSettingsRequest struct {
 
 func (x *GetSettingsRequest) Reset() {
 	*x = GetSettingsRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[30]
+	mi := &file_millrace_v1_groups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2147,7 +2200,7 @@ func (x *GetSettingsRequest) String() string {
 func (*GetSettingsRequest) ProtoMessage() {}
 
 func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[30]
+	mi := &file_millrace_v1_groups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2213,7 @@ func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{30}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetSettingsRequest) GetStream() string {
@@ -2192,7 +2245,7 @@ type UpdateSettingsRequest struct {
 
 func (x *UpdateSettingsRequest) Reset() {
 	*x = UpdateSettingsRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[31]
+	mi := &file_millrace_v1_groups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2257,7 @@ func (x *UpdateSettingsRequest) String() string {
 func (*UpdateSettingsRequest) ProtoMessage() {}
 
 func (x *UpdateSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[31]
+	mi := &file_millrace_v1_groups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2217,7 +2270,7 @@ func (x *UpdateSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSettingsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{31}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UpdateSettingsRequest) GetStream() string {
@@ -2256,7 +2309,7 @@ type UpdateSettingsResponse struct {
 
 func (x *UpdateSettingsResponse) Reset() {
 	*x = UpdateSettingsResponse{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[32]
+	mi := &file_millrace_v1_groups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2321,7 @@ func (x *UpdateSettingsResponse) String() string {
 func (*UpdateSettingsResponse) ProtoMessage() {}
 
 func (x *UpdateSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[32]
+	mi := &file_millrace_v1_groups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2334,7 @@ func (x *UpdateSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSettingsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{32}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{33}
 }
 
 type RedriveRequest struct {
@@ -2302,7 +2355,7 @@ type RedriveRequest struct {
 
 func (x *RedriveRequest) Reset() {
 	*x = RedriveRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[33]
+	mi := &file_millrace_v1_groups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2314,7 +2367,7 @@ func (x *RedriveRequest) String() string {
 func (*RedriveRequest) ProtoMessage() {}
 
 func (x *RedriveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[33]
+	mi := &file_millrace_v1_groups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2327,7 +2380,7 @@ func (x *RedriveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveRequest.ProtoReflect.Descriptor instead.
 func (*RedriveRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{33}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RedriveRequest) GetStream() string {
@@ -2383,7 +2436,7 @@ type RedriveResponse struct {
 
 func (x *RedriveResponse) Reset() {
 	*x = RedriveResponse{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[34]
+	mi := &file_millrace_v1_groups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2448,7 @@ func (x *RedriveResponse) String() string {
 func (*RedriveResponse) ProtoMessage() {}
 
 func (x *RedriveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[34]
+	mi := &file_millrace_v1_groups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2461,7 @@ func (x *RedriveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveResponse.ProtoReflect.Descriptor instead.
 func (*RedriveResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{34}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RedriveResponse) GetMoved() int64 {
@@ -2526,7 +2579,7 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x13SetPositionResponse\"@\n" +
 	"\x10GroupInfoRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
-	"\x05group\x18\x02 \x01(\tR\x05group\"\xc8\x03\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\xf3\x02\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tconsumers\x18\x02 \x01(\x03R\tconsumers\x12\x18\n" +
@@ -2535,15 +2588,15 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x03lag\x18\x05 \x01(\x03H\x00R\x03lag\x88\x01\x01\x120\n" +
 	"\x05rules\x18\x06 \x01(\v2\x1a.millrace.v1.DeliveryRulesR\x05rules\x12\x1d\n" +
 	"\abacklog\x18\a \x01(\x03H\x01R\abacklog\x88\x01\x01\x12\x1f\n" +
-	"\brunnable\x18\b \x01(\x03H\x02R\brunnable\x88\x01\x01\x12T\n" +
-	"\x10runnable_by_type\x18\t \x03(\v2*.millrace.v1.GroupInfo.RunnableByTypeEntryR\x0erunnableByType\x1aA\n" +
-	"\x13RunnableByTypeEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x06\n" +
+	"\brunnable\x18\b \x01(\x03H\x02R\brunnable\x88\x01\x01\x12B\n" +
+	"\x10runnable_by_type\x18\t \x03(\v2\x18.millrace.v1.TypeBacklogR\x0erunnableByTypeB\x06\n" +
 	"\x04_lagB\n" +
 	"\n" +
 	"\b_backlogB\v\n" +
-	"\t_runnable\"\xfb\x01\n" +
+	"\t_runnable\"=\n" +
+	"\vTypeBacklog\x12\x12\n" +
+	"\x04type\x18\x01 \x01(\tR\x04type\x12\x1a\n" +
+	"\brunnable\x18\x02 \x01(\x03R\brunnable\"\xfb\x01\n" +
 	"\rDeliveryRules\x12\x1a\n" +
 	"\bsettings\x18\x01 \x03(\tR\bsettings\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x03R\askipped\x12\x18\n" +
@@ -2701,22 +2754,22 @@ var file_millrace_v1_groups_proto_goTypes = []any{
 	(*SetPositionResponse)(nil),    // 17: millrace.v1.SetPositionResponse
 	(*GroupInfoRequest)(nil),       // 18: millrace.v1.GroupInfoRequest
 	(*GroupInfo)(nil),              // 19: millrace.v1.GroupInfo
-	(*DeliveryRules)(nil),          // 20: millrace.v1.DeliveryRules
-	(*PauseRequest)(nil),           // 21: millrace.v1.PauseRequest
-	(*PauseResponse)(nil),          // 22: millrace.v1.PauseResponse
-	(*ResumeRequest)(nil),          // 23: millrace.v1.ResumeRequest
-	(*ResumeResponse)(nil),         // 24: millrace.v1.ResumeResponse
-	(*ListGroupsRequest)(nil),      // 25: millrace.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),     // 26: millrace.v1.ListGroupsResponse
-	(*DeleteGroupRequest)(nil),     // 27: millrace.v1.DeleteGroupRequest
-	(*DeleteGroupResponse)(nil),    // 28: millrace.v1.DeleteGroupResponse
-	(*QueueSettings)(nil),          // 29: millrace.v1.QueueSettings
-	(*GetSettingsRequest)(nil),     // 30: millrace.v1.GetSettingsRequest
-	(*UpdateSettingsRequest)(nil),  // 31: millrace.v1.UpdateSettingsRequest
-	(*UpdateSettingsResponse)(nil), // 32: millrace.v1.UpdateSettingsResponse
-	(*RedriveRequest)(nil),         // 33: millrace.v1.RedriveRequest
-	(*RedriveResponse)(nil),        // 34: millrace.v1.RedriveResponse
-	nil,                            // 35: millrace.v1.GroupInfo.RunnableByTypeEntry
+	(*TypeBacklog)(nil),            // 20: millrace.v1.TypeBacklog
+	(*DeliveryRules)(nil),          // 21: millrace.v1.DeliveryRules
+	(*PauseRequest)(nil),           // 22: millrace.v1.PauseRequest
+	(*PauseResponse)(nil),          // 23: millrace.v1.PauseResponse
+	(*ResumeRequest)(nil),          // 24: millrace.v1.ResumeRequest
+	(*ResumeResponse)(nil),         // 25: millrace.v1.ResumeResponse
+	(*ListGroupsRequest)(nil),      // 26: millrace.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),     // 27: millrace.v1.ListGroupsResponse
+	(*DeleteGroupRequest)(nil),     // 28: millrace.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil),    // 29: millrace.v1.DeleteGroupResponse
+	(*QueueSettings)(nil),          // 30: millrace.v1.QueueSettings
+	(*GetSettingsRequest)(nil),     // 31: millrace.v1.GetSettingsRequest
+	(*UpdateSettingsRequest)(nil),  // 32: millrace.v1.UpdateSettingsRequest
+	(*UpdateSettingsResponse)(nil), // 33: millrace.v1.UpdateSettingsResponse
+	(*RedriveRequest)(nil),         // 34: millrace.v1.RedriveRequest
+	(*RedriveResponse)(nil),        // 35: millrace.v1.RedriveResponse
 	(*Field)(nil),                  // 36: millrace.v1.Field
 }
 var file_millrace_v1_groups_proto_depIdxs = []int32{
@@ -2724,10 +2777,10 @@ var file_millrace_v1_groups_proto_depIdxs = []int32{
 	2,  // 1: millrace.v1.ConsumeResponse.deliveries:type_name -> millrace.v1.Delivery
 	2,  // 2: millrace.v1.ReadGroupResponse.deliveries:type_name -> millrace.v1.Delivery
 	15, // 3: millrace.v1.PendingResponse.entries:type_name -> millrace.v1.PendingEntry
-	20, // 4: millrace.v1.GroupInfo.rules:type_name -> millrace.v1.DeliveryRules
-	35, // 5: millrace.v1.GroupInfo.runnable_by_type:type_name -> millrace.v1.GroupInfo.RunnableByTypeEntry
+	21, // 4: millrace.v1.GroupInfo.rules:type_name -> millrace.v1.DeliveryRules
+	20, // 5: millrace.v1.GroupInfo.runnable_by_type:type_name -> millrace.v1.TypeBacklog
 	19, // 6: millrace.v1.ListGroupsResponse.groups:type_name -> millrace.v1.GroupInfo
-	29, // 7: millrace.v1.UpdateSettingsRequest.settings:type_name -> millrace.v1.QueueSettings
+	30, // 7: millrace.v1.UpdateSettingsRequest.settings:type_name -> millrace.v1.QueueSettings
 	0,  // 8: millrace.v1.Groups.Create:input_type -> millrace.v1.CreateGroupRequest
 	3,  // 9: millrace.v1.Groups.Consume:input_type -> millrace.v1.ConsumeRequest
 	5,  // 10: millrace.v1.Groups.Read:input_type -> millrace.v1.ReadGroupRequest
@@ -2737,13 +2790,13 @@ var file_millrace_v1_groups_proto_depIdxs = []int32{
 	13, // 14: millrace.v1.Groups.Pending:input_type -> millrace.v1.PendingRequest
 	16, // 15: millrace.v1.Groups.SetPosition:input_type -> millrace.v1.SetPositionRequest
 	18, // 16: millrace.v1.Groups.Info:input_type -> millrace.v1.GroupInfoRequest
-	25, // 17: millrace.v1.Groups.List:input_type -> millrace.v1.ListGroupsRequest
-	21, // 18: millrace.v1.Groups.Pause:input_type -> millrace.v1.PauseRequest
-	23, // 19: millrace.v1.Groups.Resume:input_type -> millrace.v1.ResumeRequest
-	27, // 20: millrace.v1.Groups.Delete:input_type -> millrace.v1.DeleteGroupRequest
-	30, // 21: millrace.v1.Groups.GetSettings:input_type -> millrace.v1.GetSettingsRequest
-	31, // 22: millrace.v1.Groups.UpdateSettings:input_type -> millrace.v1.UpdateSettingsRequest
-	33, // 23: millrace.v1.Groups.Redrive:input_type -> millrace.v1.RedriveRequest
+	26, // 17: millrace.v1.Groups.List:input_type -> millrace.v1.ListGroupsRequest
+	22, // 18: millrace.v1.Groups.Pause:input_type -> millrace.v1.PauseRequest
+	24, // 19: millrace.v1.Groups.Resume:input_type -> millrace.v1.ResumeRequest
+	28, // 20: millrace.v1.Groups.Delete:input_type -> millrace.v1.DeleteGroupRequest
+	31, // 21: millrace.v1.Groups.GetSettings:input_type -> millrace.v1.GetSettingsRequest
+	32, // 22: millrace.v1.Groups.UpdateSettings:input_type -> millrace.v1.UpdateSettingsRequest
+	34, // 23: millrace.v1.Groups.Redrive:input_type -> millrace.v1.RedriveRequest
 	1,  // 24: millrace.v1.Groups.Create:output_type -> millrace.v1.CreateGroupResponse
 	4,  // 25: millrace.v1.Groups.Consume:output_type -> millrace.v1.ConsumeResponse
 	6,  // 26: millrace.v1.Groups.Read:output_type -> millrace.v1.ReadGroupResponse
@@ -2753,13 +2806,13 @@ var file_millrace_v1_groups_proto_depIdxs = []int32{
 	14, // 30: millrace.v1.Groups.Pending:output_type -> millrace.v1.PendingResponse
 	17, // 31: millrace.v1.Groups.SetPosition:output_type -> millrace.v1.SetPositionResponse
 	19, // 32: millrace.v1.Groups.Info:output_type -> millrace.v1.GroupInfo
-	26, // 33: millrace.v1.Groups.List:output_type -> millrace.v1.ListGroupsResponse
-	22, // 34: millrace.v1.Groups.Pause:output_type -> millrace.v1.PauseResponse
-	24, // 35: millrace.v1.Groups.Resume:output_type -> millrace.v1.ResumeResponse
-	28, // 36: millrace.v1.Groups.Delete:output_type -> millrace.v1.DeleteGroupResponse
-	29, // 37: millrace.v1.Groups.GetSettings:output_type -> millrace.v1.QueueSettings
-	32, // 38: millrace.v1.Groups.UpdateSettings:output_type -> millrace.v1.UpdateSettingsResponse
-	34, // 39: millrace.v1.Groups.Redrive:output_type -> millrace.v1.RedriveResponse
+	27, // 33: millrace.v1.Groups.List:output_type -> millrace.v1.ListGroupsResponse
+	23, // 34: millrace.v1.Groups.Pause:output_type -> millrace.v1.PauseResponse
+	25, // 35: millrace.v1.Groups.Resume:output_type -> millrace.v1.ResumeResponse
+	29, // 36: millrace.v1.Groups.Delete:output_type -> millrace.v1.DeleteGroupResponse
+	30, // 37: millrace.v1.Groups.GetSettings:output_type -> millrace.v1.QueueSettings
+	33, // 38: millrace.v1.Groups.UpdateSettings:output_type -> millrace.v1.UpdateSettingsResponse
+	35, // 39: millrace.v1.Groups.Redrive:output_type -> millrace.v1.RedriveResponse
 	24, // [24:40] is the sub-list for method output_type
 	8,  // [8:24] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
@@ -2776,7 +2829,7 @@ func file_millrace_v1_groups_proto_init() {
 	file_millrace_v1_groups_proto_msgTypes[3].OneofWrappers = []any{}
 	file_millrace_v1_groups_proto_msgTypes[11].OneofWrappers = []any{}
 	file_millrace_v1_groups_proto_msgTypes[19].OneofWrappers = []any{}
-	file_millrace_v1_groups_proto_msgTypes[29].OneofWrappers = []any{}
+	file_millrace_v1_groups_proto_msgTypes[30].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -148,9 +148,8 @@ func (g *groups) List(ctx context.Context, r *millracev1.ListGroupsRequest) (*mi
 		if queue, ok := queues[one.Name]; ok {
 			info.Rules = rulesOf(queue)
 			info.Backlog, info.Runnable = new(queue.Backlog), queue.Runnable
-			info.RunnableByType = make(map[string]int64, len(queue.RunnableByType))
-			for jobType, n := range queue.RunnableByType {
-				info.RunnableByType[textOf(jobType)] += n
+			for _, t := range queue.RunnableByType {
+				info.RunnableByType = append(info.RunnableByType, &millracev1.TypeBacklog{Type: textOf(string(t.Type)), Runnable: t.Runnable})
 			}
 		}
 		if one.Lag != -1 { // go-redis' value for an unknown lag

@@ -32,6 +32,23 @@ func jobConsole(t *testing.T, options string) (*nodetest.Node, *servertest.Clien
 
 const jobPath = "/job?key=s&group=g&id="
 
+func TestPagesAndMetricsShowTheTypesOfJobs(t *testing.T) {
+	_, c, r := jobConsole(t, " HISTORY 600000")
+	c.Expect(t, `XQ.ABORT s 3-0
+		XADD s 5 type <hr>mail
+		XADD s 6 type report
+		XREADGROUP GROUP g ann TYPES 1 report STREAMS s >
+		XACKDEL s g IDS 1 6-0`)
+
+	r.Shows("/group?key=s&group=g", "Job types", "<hr>mail")
+	r.Says(r.Source("/group?key=s&group=g", nil), "<hr>", false)
+	r.Shows("/group?key=s&group=g&state=done&filter=type%3Dreport", "id=6-0")
+	r.Shows(jobPath+"6-0", ">report<", "Started")
+	r.Shows("/metrics", `millrace_group_runnable_by_type{db="db0",stream="s",group="g",type="<hr>mail"} 1`)
+	r.Shows("/v1/streams/s/groups/g", `{"type": "report", "runnable": 0}`)
+	r.Shows("/v1/streams/s/groups/g/jobs/6-0", `"report"`, `"started_ms"`)
+}
+
 func TestConsoleShowsAndCancelsJobs(t *testing.T) {
 	p, _, r := jobConsole(t, " HISTORY 600000")
 	for path, texts := range map[string][]string{
