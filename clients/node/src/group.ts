@@ -1,7 +1,9 @@
 import type { Connection } from './connection.js'
 import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, textOf } from './errors.js'
 import { type GroupInfo, parseGroupInfo } from './group-info.js'
-import type { Job, Lease } from './job.js'
+import type { Job } from './job.js'
+import type { Lease } from './lease.js'
+import { checkName } from './options.js'
 import type { Command } from './resp.js'
 import { DEFAULT_CONSUMER_IDLE, type GroupSettings, groupWords, limitsThatDeleteKeys, retentionWords } from './settings.js'
 import type { TypedGroup } from './typed-group.js'
@@ -28,6 +30,8 @@ export class Group {
 
   /** `typed` supplies the settings that a worker of typed jobs does not name. */
   constructor(readonly stream: string, readonly name: string, named: GroupSettings, typed?: TypedGroup) {
+    checkName('the name of the queue', stream)
+    checkName('group', name)
     groupWords(named, '') // rejects invalid options at once
     retentionWords(named)
     const options = Object.entries({ ...named, retention: named.retention && { ...named.retention } })

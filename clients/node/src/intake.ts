@@ -1,7 +1,7 @@
 import type { Consumer } from './consumer.js'
 import { gate, type Member } from './gate.js'
 import type { Group } from './group.js'
-import type { Lease } from './job.js'
+import type { Lease } from './lease.js'
 
 /** For how many milliseconds a suspect is put back while a long one of another worker runs. */
 const POSTPONE = 5000

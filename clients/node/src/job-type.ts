@@ -5,7 +5,8 @@ import { check, checkCount, checkKeys, checkTimeout } from './options.js'
 import type { Policy } from './policy.js'
 import type { Queue, ResultOptions } from './queue.js'
 import { checkBackoff } from './settings.js'
-import { addTypedJob, checkType, decodeData, encodeResult, type TypedAddOptions, typedResult } from './typed.js'
+import { checkType } from './typed-fields.js'
+import { addTypedJob, decodeData, encodeResult, type TypedAddOptions, typedResult } from './typed.js'
 
 const DEFAULT_ATTEMPTS = 25
 const DEFAULT_BACKOFF = [2000, 7_200_000]

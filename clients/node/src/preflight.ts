@@ -4,6 +4,7 @@ import { ErrorReply, field } from './resp.js'
 import { SORTS } from './settings.js'
 import { parseSettings } from './status.js'
 import { now, within } from './time.js'
+import type { TypedFields } from './typed-fields.js'
 
 // In milliseconds.
 const CACHE = 2000
@@ -11,13 +12,6 @@ const INFO_TIMEOUT = 2000 // on a topic, XQ.INFO waits for every shard, but XADD
 
 /** These fields of a typed job cannot hold its key. */
 const RESERVED = ['type', 'data', 'unique', 'priority']
-
-/** The options of a typed job that depend on the settings of the queue. */
-export interface Needs {
-  key?: string
-  priority?: number
-  unique?: string
-}
 
 /** Checks that the server will honor the options of a typed job, and sets UNIQUEBY. */
 export class Preflight {
@@ -40,7 +34,7 @@ export class Preflight {
    * Returns the field by which the queue orders keys. Checks run one at a time, so that concurrent
    * adds share one lookup, and keep their order.
    */
-  run(needs: Needs, timeout: number): Promise<string> {
+  run(needs: TypedFields, timeout: number): Promise<string> {
     return this.#track(async () => {
       const deadline = now() + timeout
       const checked = this.#turn.then(() => this.#check(needs, deadline))
@@ -52,7 +46,7 @@ export class Preflight {
     })
   }
 
-  async #check({ key, priority, unique }: Needs, deadline: number): Promise<string> {
+  async #check({ key, priority, unique }: TypedFields, deadline: number): Promise<string> {
     let keyField = 'key'
     if (key !== undefined) {
       await this.#refresh(deadline)

@@ -1,12 +1,14 @@
 import { inspect } from 'node:util'
+import { BaseWorker } from './base-worker.js'
 import { CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
+import { Group } from './group.js'
 import type { TypedHandler } from './job-type.js'
 import type { Job } from './job.js'
 import { check, checkFlag, checkKeys } from './options.js'
 import { AttemptsUsedUp, type Policy, UnknownType } from './policy.js'
 import { TypedGroup } from './typed-group.js'
 import { notTyped } from './typed.js'
-import { TYPED, Worker, type WorkerOptions } from './worker.js'
+import type { WorkerOptions } from './worker.js'
 
 const DEFAULT_CONCURRENCY = 16
 // The delay of an unknown type grows with the job's age, so that a backlog which no worker knows keeps none busy.
@@ -27,16 +29,21 @@ export interface TypedWorkerOptions extends ConnectionOptions, Pick<WorkerOption
  * Runs typed jobs, each with the handler and the limits of its type, and stores their results. It
  * returns a job of another type to the queue, without using an attempt.
  */
-export class TypedWorker extends Worker {
+export class TypedWorker extends BaseWorker {
   constructor(name: string, handlers: readonly TypedHandler[], options: TypedWorkerOptions = {}) {
     checkKeys('TypedWorker', options, [...CONNECTION_OPTIONS, ...SHARED_OPTIONS, 'concurrency', 'prioritized'])
     const { prioritized, concurrency = DEFAULT_CONCURRENCY, ...shared } = options
     const policies = policiesOf(handlers)
     const attempts = Math.max(...Array.from(policies.values(), policy => policy.maxAttempts))
-    const group = new TypedGroup(name, attempts, checkFlag('prioritized', prioritized) ?? false)
-    const typed = { group, policyOf: (job: Job) => policyOf(job, policies) }
-    const all = { ...shared, concurrency, [TYPED]: typed }
-    super(name, () => {}, all)
+    const typed = new TypedGroup(name, attempts, checkFlag('prioritized', prioritized) ?? false)
+    super({
+      connection: options,
+      group: new Group(name, 'workers', shared, typed),
+      policyOf: job => policyOf(job, policies),
+      concurrency,
+      keepsResults: true,
+      telemetry: options.telemetry,
+    })
   }
 }
 

@@ -3,24 +3,12 @@ import { CALL_TIMEOUT } from './caller.js'
 import { PermanentError, textOf, toError } from './errors.js'
 import { type Job, parseHooks } from './job.js'
 import { parseExact, stringifyExact } from './json.js'
-import { check, checkDelay, checkKeys, checkName, checkTimeout, JOB_TYPE } from './options.js'
+import { checkDelay, checkKeys, checkTimeout, JOB_TYPE } from './options.js'
 import type { AddOptions, Queue, ResultOptions } from './queue.js'
 import { now, timeUntil } from './time.js'
+import { encodeJob, isType, MAX_PRIORITY, type TypedFields } from './typed-fields.js'
 
-const TYPE = /^[^\p{White_Space}\p{Cc}]+$/u
-const MAX_PRIORITY = 255
-
-export interface TypedAddOptions extends AddOptions {
-  /** Jobs with the same key run one at a time, in order. The workers need `orderBy: 'key'`. */
-  key?: string
-  /**
-   * Adds no job while another of the same type with this value waits, and returns the ID of that
-   * job. It needs a stream, and cannot be combined with a `delay`, unless the job recurs.
-   */
-  unique?: string
-  /** From 0 to 255; higher priorities run first. The workers need `priorityBy: 'priority'`. */
-  priority?: number
-}
+export interface TypedAddOptions extends AddOptions, TypedFields {}
 
 /** The content of a typed job. */
 export interface TypedJob<Data = unknown> {
@@ -41,6 +29,9 @@ export async function addTypedJob(queue: Queue, type: string, data: unknown, opt
   const { key, unique, priority, ...addOptions } = { ...options, [JOB_TYPE]: type }
   const fields = encodeJob(type, data, options)
   if (unique !== undefined && options.every === undefined && options.cron === undefined) {
+    if (checkDelay(options.delay ?? 0) > 0) {
+      throw new TypeError('unique cannot have a delay: the server does not check delayed jobs; use id instead')
+    }
     delete addOptions.delay // it has passed, and only XADD checks unique
   }
   if (key === undefined && unique === undefined && priority === undefined) {
@@ -50,37 +41,6 @@ export async function addTypedJob(queue: Queue, type: string, data: unknown, opt
   const deadline = now() + timeout
   const keyField = await queue._preflight.run({ key, unique, priority }, timeout)
   return queue.add(key === undefined ? fields : { ...fields, [keyField]: key }, { ...addOptions, timeout: timeUntil(deadline) })
-}
-
-export function encodeJob(type: string, data: unknown, { key, unique, priority, delay, every }: TypedAddOptions): object {
-  const fields: Record<string, string> = { type: checkType(type), data: stringifyExact('the data', data) }
-  if (key !== undefined) {
-    fields.key = checkName('key', key)
-  }
-  if (unique !== undefined) {
-    if (checkDelay(delay ?? 0) > 0 && every === undefined) {
-      throw new TypeError('unique cannot have a delay: the server does not check delayed jobs; use id instead')
-    }
-    fields.unique = `${type} ${checkName('unique', unique)}`
-  }
-  if (priority !== undefined) {
-    if (key !== undefined) {
-      throw new TypeError('a job cannot have both key and priority: a queue is either ordered or prioritized')
-    }
-    const valid = Number.isInteger(priority) && priority >= 0 && priority <= MAX_PRIORITY
-    check(valid, 'priority', `an integer from 0 to ${MAX_PRIORITY}`, priority)
-    fields.priority = String(priority)
-  }
-  return fields
-}
-
-export function checkType(type: string): string {
-  check(isType(type), 'the type', 'a non-empty string without whitespace or control characters', type)
-  return type
-}
-
-function isType(type: unknown): boolean {
-  return typeof type === 'string' && TYPE.test(type)
 }
 
 /**

@@ -2,12 +2,17 @@
 import { randomUUID } from 'node:crypto'
 import { CALL_TIMEOUT } from './caller.js'
 import { stepName } from './dependencies.js'
-import type { JobType } from './job-type.js'
 import { check, checkFlag, checkKeys, checkName, checkTimeout } from './options.js'
-import type { Needs } from './preflight.js'
-import { encodeJob, type TypedAddOptions } from './typed.js'
+import { encodeJob, type TypedFields } from './typed-fields.js'
 
 const MAX_DEPENDENCIES = 10_000
+
+/** A `JobType`, as far as a workflow depends on it. */
+export interface StepType<Data, Result> {
+  readonly name: string
+  add(queue: never, data: Data): unknown
+  results(job: never): Result[]
+}
 
 /** A job of a workflow. */
 export interface Step {
@@ -15,7 +20,7 @@ export interface Step {
   readonly id: string
 }
 
-export interface StepOptions extends Pick<TypedAddOptions, 'key' | 'priority'> {
+export interface StepOptions extends Pick<TypedFields, 'key' | 'priority'> {
   /** The steps that must succeed first: at most 10,000, of the same workflow. */
   after?: readonly Step[]
   /** Runs the job once each step of `after` has succeeded, failed or been cancelled. */
@@ -28,7 +33,7 @@ export interface NewStep {
   after: string[]
   always: boolean
   fields: object
-  needs: Needs
+  needs: TypedFields
 }
 
 /** Typed jobs with dependencies, which are added together. `queue.workflow` returns it. */
@@ -45,7 +50,7 @@ export class Workflow {
   }
 
   /** Appends a job to the workflow. Nothing is sent until `add`. */
-  step<Data, Result>(type: JobType<Data, Result>, data: NoInfer<Data>, options: StepOptions = {}): Step {
+  step<Data, Result>(type: StepType<Data, Result>, data: NoInfer<Data>, options: StepOptions = {}): Step {
     checkKeys('step', options, ['after', 'always', 'key', 'priority'])
     check(typeof type?.results === 'function', 'the type', 'a JobType', type)
     const { key, priority } = options

@@ -14,6 +14,7 @@ from ._sender import DEFAULT_TIMEOUT
 from ._settings import check_backoff
 from ._typed import add_typed_job, add_typed_job_async, decode_data, typed_result, typed_result_async
 from ._typed_fields import check_type
+from ._workflow import StepType
 
 Data = TypeVar("Data")
 Result = TypeVar("Result")
@@ -27,7 +28,7 @@ class TypedHandler:
     _policy: Policy
 
 
-class JobType(Generic[Data, Result]):
+class JobType(StepType[Data], Generic[Data, Result]):
     """A kind of job. Producers and workers share one value. Data and Result are JSON types, such as a TypedDict.
 
     A job becomes a dead letter after max_attempts, or never if that is None. The delay of a retry

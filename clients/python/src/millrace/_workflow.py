@@ -5,16 +5,13 @@ import time
 from collections import Counter
 from collections.abc import Callable, Coroutine, Iterable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+from typing import Any, Generic, NoReturn, TypeVar
 
 from ._dependencies import step_name
 from ._job import Duration, check, check_flag, check_name, check_timeout
 from ._link import run_blocking
 from ._sender import DEFAULT_TIMEOUT
 from ._typed_fields import encode_job
-
-if TYPE_CHECKING:
-    from ._job_type import JobType
 
 MAX_DEPENDENCIES = 10_000
 
@@ -23,6 +20,12 @@ Data = TypeVar("Data")
 # mypy checks an argument whose type includes a callable after the others. Data is then known from the job
 # type, so a dict literal can be a TypedDict. No data has this type.
 _InferredLast = Callable[[Data], NoReturn]
+
+
+class StepType(Generic[Data]):
+    """The base of JobType, with as much as a workflow depends on."""
+
+    name: str
 
 
 @dataclass(frozen=True, eq=False)
@@ -50,7 +53,7 @@ class _Builder:
 
     def step(
         self,
-        type: "JobType[Data, Any]",
+        type: StepType[Data],
         data: Data | _InferredLast[Data],
         *,
         after: Iterable[Step] = (),
@@ -63,7 +66,7 @@ class _Builder:
         The job runs when the steps of after, at most 10,000 of the same workflow, have succeeded. With always, it
         runs once each has succeeded, failed or been cancelled. key and priority are those of JobType.add.
         """
-        check(hasattr(type, "results"), "the type", "a JobType", type)
+        check(isinstance(type, StepType), "the type", "a JobType", type)
         fields = encode_job(type.name, data, key, None, priority)
         step = Step(step_name(self.id, type.name, self._counts[type.name]))
         self._steps[step] = NewStep(step.id, self._names_of(after), check_flag("always", always), fields)
