@@ -10,7 +10,7 @@ import { Intake } from './intake.js'
 import type { Job } from './job.js'
 import type { Lease } from './lease.js'
 import { checkCount, checkDuration } from './options.js'
-import { type Policy, UnknownType } from './policy.js'
+import { ForeignJob, type Policy } from './policy.js'
 import { limits, Runner } from './runner.js'
 import { Telemetry } from './telemetry.js'
 import { deferred, now, within } from './time.js'
@@ -76,6 +76,8 @@ export abstract class BaseWorker extends EventEmitter<Events> {
       this.#emitOnce(new Error(`${loss}: ${textOf(cause)}`, { cause }), textOf(cause))
     })
     this.#runner = new Runner({
+      stream: group.stream,
+      group: group.name,
       telemetry: Telemetry.ifEnabled(telemetry, group.stream, group.name),
       slots: () => this.#group.sequential ? 1 : this.#concurrency,
       wake: () => this.#wake(),
@@ -236,7 +238,7 @@ export abstract class BaseWorker extends EventEmitter<Events> {
 
   #fail(lease: Lease, thrown: unknown): Promise<void> {
     const text = describeFailure(thrown)
-    if (lease.policy.maxAttempts === 0 && thrown instanceof UnknownType) {
+    if (lease.policy.maxAttempts === 0 && thrown instanceof ForeignJob) {
       this.#emitOnce(new Error(`${lease.name} is returned to the queue: ${text}`), text)
     } else {
       const { job } = lease

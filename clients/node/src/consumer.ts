@@ -1,16 +1,17 @@
 import { randomBytes } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
-import { hostname } from 'node:os'
 import { clearInterval, setInterval } from 'node:timers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Connection, type ConnectionOptions, TIMEOUT } from './connection.js'
-import { codeOf, isFatal, mayHaveRun, needsReconnect, retryPause } from './errors.js'
+import { codeOf, isFatal, isUnsupported, mayHaveRun, needsReconnect, retryPause, textOf } from './errors.js'
+import { Feature } from './feature.js'
 import { encodeLimited } from './fields.js'
 import type { Group } from './group.js'
 import type { Job } from './job.js'
 import { type Entry, Lease } from './lease.js'
-import { AttemptsUsedUp, lastAttempt, nackOf, type Policy } from './policy.js'
+import { AttemptsUsedUp, lastAttempt, nackOf, type Policy, returning } from './policy.js'
 import { type Command, ErrorReply } from './resp.js'
+import { CONSUMER_PREFIX } from './running.js'
 import { parseStatus } from './status.js'
 import { now, pause } from './time.js'
 
@@ -41,7 +42,7 @@ type Warn = (loss: string, error: unknown) => void
  *     XQ.NACK is never in flight together with a read, which could deliver the job again.
  */
 export class Consumer {
-  readonly name = `${hostname()}-${process.pid}-${randomBytes(4).toString('hex')}`
+  readonly name = CONSUMER_PREFIX + randomBytes(4).toString('hex')
   /** The latest delivery of each job whose result is not yet stored. */
   readonly held = new Map<string, Lease>()
   /** The attempts that this worker has failed, oldest first, of jobs that have one attempt left. */
@@ -54,6 +55,7 @@ export class Consumer {
   readonly #results: Connection
   readonly #heartbeats: Connection
   readonly #settings: Connection // XQ.INFO on a topic can wait for a partition; heartbeats must not
+  readonly #types = new Feature(error => isUnsupported(error) || textOf(error).startsWith('ERR TYPES needs a work queue'))
   readonly #closed = new AbortController()
   /** The jobs for the next acknowledgment, by whether their results were dropped. */
   readonly #acks = new Map<boolean, { leases: Lease[], stored: Promise<void> }>()
@@ -89,25 +91,15 @@ export class Consumer {
   }
 
   /** Returns up to `count` jobs. Each must be passed to ack, fail or release. */
-  read(count: number): Promise<Lease[]> {
-    return this.#inTurn(async () => {
+  async read(count: number): Promise<Lease[]> {
+    const leases = await this.#inTurn(async () => {
       await this.#recoverLostReply()
-      const { stream, name, ackWait } = this.#group
-      // In a work queue, CLAIM only adds the delivery counts to the reply.
-      // The longest-blocked reader gets a job. With a fixed timeout, that can always be a worker that must return it.
-      const block = Math.ceil(BLOCK * (1 - Math.random() / 2))
-      const options = ['COUNT', count, 'MAXSIZE', MAX_READ_SIZE, 'BLOCK', block, 'CLAIM', ackWait].map(String)
-      const command = ['XREADGROUP', 'GROUP', name, this.name, ...options, 'STREAMS', stream, '>']
-      try {
-        const reply = await this.#reads.send<[Buffer, Entry[]][] | null>(command)
-        return (reply?.[0]?.[1] ?? []).map(entry => this.#hold(entry))
-      } catch (error) {
-        if (mayHaveRun(error) || this.#recoverAt < Infinity) {
-          this.#recoverAt = 0
-        }
-        throw error
-      }
+      const { typesOption } = this.#group
+      const readAny = () => this.#receive(count, [])
+      return typesOption.length === 0 ? readAny() : this.#types.use(() => this.#receive(count, typesOption), readAny)
     })
+    await this.#markForeign(leases)
+    return leases
   }
 
   /** Returns the jobs in their last attempt whose previous attempt may have ended in a crash. */
@@ -197,6 +189,43 @@ export class Consumer {
     clearInterval(this.#timer)
     for (const connection of [this.#reads, this.#results, this.#heartbeats, this.#settings]) {
       connection.close()
+    }
+  }
+
+  async #receive(count: number, typesOption: string[]): Promise<Lease[]> {
+    const { stream, name, ackWait } = this.#group
+    // In a work queue, CLAIM only adds the delivery counts to the reply.
+    // The longest-blocked reader gets a job. With a fixed timeout, that can always be a worker that must return it.
+    const block = Math.ceil(BLOCK * (1 - Math.random() / 2))
+    const options = ['COUNT', count, 'MAXSIZE', MAX_READ_SIZE, 'BLOCK', block, 'CLAIM', ackWait].map(String)
+    const command = ['XREADGROUP', 'GROUP', name, this.name, ...options, ...typesOption, 'STREAMS', stream, '>']
+    try {
+      const reply = await this.#reads.send<[Buffer, Entry[]][] | null>(command)
+      return (reply?.[0]?.[1] ?? []).map(entry => this.#hold(entry))
+    } catch (error) {
+      if (mayHaveRun(error) || this.#recoverAt < Infinity) {
+        this.#recoverAt = 0
+      }
+      throw error
+    }
+  }
+
+  /**
+   * A job that fails the worker's filter was pending before the group got that filter, or else the
+   * group has another one now. Only the group's current settings show which.
+   */
+  async #markForeign(leases: Lease[]): Promise<void> {
+    const group = this.#group
+    const unmatched = leases.filter(lease => !group.matches(lease.job))
+    if (unmatched.length === 0) {
+      return
+    }
+
+    const hasOwnFilter = !group.hasOtherFilter && await this.refresh() && !group.hasOtherFilter
+    if (!hasOwnFilter) {
+      for (const lease of unmatched) {
+        lease.policy = returning(lease.job, 'it does not match the filter of this worker')
+      }
     }
   }
 
@@ -442,14 +471,15 @@ export class Consumer {
     this.#touchingArrivals = false
   }
 
-  /** Reads the group's settings again. It never throws. */
-  async refresh(): Promise<void> {
+  /** Reads the group's settings again, and reports whether it could. If not, the last ones stay in force. */
+  async refresh(): Promise<boolean> {
     const { ackWait } = this.#group
     this.#refreshing = true
-    await this.#group.refresh(this.#settings).catch(() => {}) // the last settings stay in force
+    const refreshed = await this.#group.refresh(this.#settings).then(() => true, () => false)
     this.#refreshing = false
     if (this.#group.ackWait !== ackWait) {
       this.#scheduleHeartbeat()
     }
+    return refreshed
   }
 }

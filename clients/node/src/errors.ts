@@ -103,9 +103,9 @@ export function namingKey(error: unknown, key: string): unknown {
   return new Error(`${textOf(error)}: key "${key}" is not a stream; use another name`, { cause: error })
 }
 
-/** Reports whether the server, or the feature level of its cluster, lacks an option. */
+/** Reports whether the server, or the feature level of its cluster, lacks an option. SAMETYPE's error quotes any name. */
 export function isUnsupported(error: unknown): boolean {
-  return /^ERR .*(syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))
+  return /^ERR (?!the name ).*(syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))
 }
 
 /** Throws the error, unless it means that the stream or the group does not exist. */

@@ -6,16 +6,24 @@ const MAX_MESSAGE_LENGTH = 2000
 const MAX_CAUSES = 8
 const MAX_SEARCHED = 100
 
-/** Returns the message, the stack and the causes. The stacks get the space that the messages leave. */
+/**
+ * Returns the message, the causes, and then the stacks, which get the space that is left. The server
+ * keeps only the start of the errors of earlier attempts.
+ */
 export function describeFailure(thrown: unknown): string {
   const message = textOf(thrown).slice(0, MAX_MESSAGE_LENGTH)
   try {
     const causes = causesOf(thrown)
-    const headings = causes.map(cause => clip(`\nCaused by: ${headingOf(cause)}`, MAX_BYTES / 2 / causes.length))
-    const free = () => MAX_BYTES - Buffer.byteLength(headings.join(''))
-    headings.unshift(clip(message, free()))
-    const share = free() / headings.length
-    return [thrown, ...causes].map((error, i) => headings[i] + framesOf(error, share)).join('')
+    const chain = causes.map(cause => clip(`\nCaused by: ${headingOf(cause)}`, MAX_BYTES / 2 / causes.length)).join('')
+    const messages = clip(message, MAX_BYTES - Buffer.byteLength(chain)) + chain
+
+    const share = (MAX_BYTES - Buffer.byteLength(messages)) / (causes.length + 1)
+    const causeStacks = causes.map((cause, i) => {
+      const heading = `\nStack of cause ${i + 1}:`
+      const frames = framesOf(cause, share - heading.length)
+      return frames && heading + frames
+    })
+    return messages + framesOf(thrown, share) + causeStacks.join('')
   } catch { // a getter has thrown
     return clip(message, MAX_BYTES)
   }

@@ -4,6 +4,9 @@ import { textOf } from './errors.js'
 import { check } from './options.js'
 import type { Command } from './resp.js'
 
+/** Returns a value for JSON.stringify, or throws if JSON would lose its content. */
+export type Reject = (key: string, value: unknown) => unknown
+
 /**
  * Returns the names and values of a new entry. As in JSON, undefined values are left out. The
  * fields of `trace` replace those with the same names.
@@ -20,7 +23,7 @@ function flatten(fields: object): Command {
   for (const name of Object.keys(fields)) {
     const value: unknown = fields[name as keyof object]
     if (value !== undefined) {
-      flat.push(name, typeof value === 'string' ? value : encodeValue(`field "${name}"`, value))
+      flat.push(name, typeof value === 'string' ? value : encodeValue(`field "${name}"`, value, rejectHidden))
     }
   }
   return flat
@@ -28,7 +31,7 @@ function flatten(fields: object): Command {
 
 /** Returns the stored form of a value, of at most `limit` bytes. Errors begin with `what`. */
 export function encodeLimited(what: string, value: unknown, limit: number): string | Buffer {
-  const encoded = encodeValue(what, value)
+  const encoded = encodeValue(what, value, rejectOpaque)
   const size = Buffer.byteLength(encoded)
   if (size > limit) {
     throw new RangeError(`${what} has ${size} bytes; the limit is ${limit}`)
@@ -36,7 +39,7 @@ export function encodeLimited(what: string, value: unknown, limit: number): stri
   return encoded
 }
 
-function encodeValue(what: string, value: unknown): string | Buffer {
+function encodeValue(what: string, value: unknown, reject: Reject): string | Buffer {
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint') {
     return String(value)
   }
@@ -46,12 +49,36 @@ function encodeValue(what: string, value: unknown): string | Buffer {
   }
   let json: string | undefined
   try {
-    json = types.isDate(value) ? value.toISOString() : JSON.stringify(value, rejectOpaque)
+    json = timeText(value) ?? JSON.stringify(value, function (this: Record<string, unknown>, key, value: unknown) {
+      return zonedTimeText(this, key, value) ?? reject(key, value)
+    })
   } catch (cause) {
     throw new TypeError(`${what} must be a string, bytes or a JSON value: ${textOf(cause)}`, { cause })
   }
   check(json !== undefined, what, 'a string, bytes or a JSON value', value)
   return json
+}
+
+/** Returns a point in time as RFC 3339 in UTC, and undefined for any other value. */
+function timeText(value: unknown): string | undefined {
+  if (types.isDate(value)) {
+    return value.toISOString()
+  }
+  switch (typeOf(value)) {
+    case 'Temporal.Instant':
+      return String(value)
+    case 'Temporal.ZonedDateTime':
+      return (value as { toInstant(): { toString(): string } }).toInstant().toString()
+  }
+}
+
+/**
+ * For a replacer of JSON.stringify, returns the text of a Temporal.ZonedDateTime. Its toJSON
+ * appends the time zone in brackets, which RFC 3339 does not allow.
+ */
+export function zonedTimeText(holder: Record<string, unknown>, key: string, json: unknown): string | undefined {
+  const isZoned = typeof json === 'string' && json.endsWith(']') && typeOf(holder[key]) === 'Temporal.ZonedDateTime'
+  return isZoned ? timeText(holder[key]) : undefined
 }
 
 /** Returns the content of a Buffer or a similar value, and undefined for any other. */
@@ -75,6 +102,35 @@ export function rejectOpaque(key: string, value: unknown): unknown {
     throw new TypeError(`JSON would lose the content of the ${type}${key && ` at "${key}"`}`)
   }
   return value
+}
+
+/** Is like rejectOpaque, and also rejects an object with only private fields. It is for new jobs. */
+export function rejectHidden(key: string, value: unknown): unknown {
+  if (typeOf(value) === 'Object' && hasOnlyPrivateFields(value as object)) {
+    const name = (value as object).constructor?.name || 'object'
+    throw new TypeError(`JSON would lose the private fields of the ${name}${key && ` at "${key}"`}; give it a method toJSON`)
+  }
+  return rejectOpaque(key, value)
+}
+
+/**
+ * Private fields cannot be listed, so this looks for their names in the source of the classes, or for
+ * the getters that remain after a compiler has replaced them. An instance of another class is just empty.
+ */
+function hasOnlyPrivateFields(value: object): boolean {
+  const classes = prototypesOf(value).slice(0, -1) // without Object.prototype
+  if (classes.length === 0 || Object.keys(value).length > 0) {
+    return false
+  }
+  return classes.some(prototype => {
+    const hasGetter = Object.values(Object.getOwnPropertyDescriptors(prototype)).some(property => 'get' in property)
+    return hasGetter || /#[\p{ID_Start}$_]/u.test(String(prototype.constructor))
+  })
+}
+
+function prototypesOf(value: object): object[] {
+  const prototype = Object.getPrototypeOf(value) as object | null
+  return prototype === null ? [] : [prototype, ...prototypesOf(prototype)]
 }
 
 /** Unlike instanceof, this works on objects of another realm, as in Jest. */

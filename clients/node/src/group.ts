@@ -1,5 +1,6 @@
 import type { Connection } from './connection.js'
 import { codeOf, ignoreMissing, isFatal, mayHaveRun, namingKey, textOf } from './errors.js'
+import { describeFilter, Filter } from './filter.js'
 import { type GroupInfo, parseGroupInfo } from './group-info.js'
 import type { Job } from './job.js'
 import type { Lease } from './lease.js'
@@ -19,6 +20,8 @@ export class Group {
   /** The limit of DEADLETTER, or 0. */
   maxAttempts = 0
   hasHistory = false
+  /** Another client has replaced the filter that this worker has named. */
+  hasOtherFilter = false
   #created = false // by this worker, and still without its settings
   #orderBy?: Buffer
   #priorityBy?: string
@@ -27,6 +30,7 @@ export class Group {
   #recheckLimit = false
   readonly #named: GroupSettings
   readonly #typed?: TypedGroup
+  readonly #filter?: Filter
 
   /** `typed` supplies the settings that a worker of typed jobs does not name. */
   constructor(readonly stream: string, readonly name: string, named: GroupSettings, typed?: TypedGroup) {
@@ -37,6 +41,12 @@ export class Group {
     const options = Object.entries({ ...named, retention: named.retention && { ...named.retention } })
     this.#named = Object.fromEntries(options.filter(([, value]) => value !== undefined))
     this.#typed = typed
+    this.#filter = named.filter && new Filter(named.filter)
+  }
+
+  /** The option of XREADGROUP that asks for the worker's types, if any. */
+  get typesOption(): string[] {
+    return this.#typed?.readOption ?? []
   }
 
   /** Whether all jobs are in one order. */
@@ -123,12 +133,39 @@ export class Group {
       throw new Error(`${group} is in use as a plain consumer group; ` +
         'set the option ackWait to turn it into a work queue, or choose another group')
     }
+    this.#checkFilter(info)
+
     const defaults = {
       ackWait: settings.has('ACKWAIT') ? undefined : DEFAULT_ACK_WAIT,
       consumerIdle: this.#created && !settings.has('CONSUMERIDLE') ? DEFAULT_CONSUMER_IDLE : undefined,
       ...this.#typed?.settingsFor(info),
     }
     return groupWords({ ...defaults, ...this.#named }, this.#deadLetter(info))
+  }
+
+  /** A new filter would make the group skip the jobs of its other workers, and retention would delete them. */
+  #checkFilter({ filter, used, consumers }: GroupInfo): void {
+    const isInUse = used || consumers > 0
+    if (!isInUse || !this.#filter || this.#filter.equals(filter) || this.#named.replaceFilter) {
+      return
+    }
+    throw new Error(`group "${this.name}" of "${this.stream}" is in use with ${describeFilter(filter)}, but this worker has ` +
+      `${String(this.#filter)}; give it a group of its own with the option group, or set replaceFilter to change the filter ` +
+      'for all workers, after which the group skips the jobs that do not match')
+  }
+
+  #followFilter({ filter }: GroupInfo): void {
+    const differs = this.#filter !== undefined && !this.#filter.equals(filter)
+    if (differs && !this.hasOtherFilter) {
+      console.warn(`millrace: worker of "${this.stream}": group "${this.name}" now has ${describeFilter(filter)}, but this worker has ` +
+        `${String(this.#filter)}, and returns other jobs; give each filter a group of its own`)
+    }
+    this.hasOtherFilter = differs
+  }
+
+  /** Reports whether a job passes the filter that the worker has named, if any. */
+  matches(job: Job): boolean {
+    return this.#filter?.matches(job) ?? true
   }
 
   #deadLetter({ settings }: GroupInfo): string | Buffer {
@@ -156,6 +193,7 @@ export class Group {
     this.#priorityBy = settings.get('PRIORITYBY')?.[0].toString()
     this.#keyField = keyField || 'key'
     this.#exclusive = settings.has('EXCLUSIVE')
+    this.#followFilter(info)
     await this.#raiseLimitOnce(connection, info)
   }
 

@@ -2,11 +2,11 @@ import { dependenciesOf, type Dependency, resultsOf } from './dependencies.js'
 import { MAX_DELAY } from './errors.js'
 import type { Job } from './job.js'
 import { check, checkCount, checkKeys, checkTimeout } from './options.js'
-import type { Policy } from './policy.js'
+import { checkHasRun, type Policy } from './policy.js'
 import type { Queue, ResultOptions } from './queue.js'
 import { checkBackoff } from './settings.js'
 import { checkType } from './typed-fields.js'
-import { addTypedJob, decodeData, encodeResult, type TypedAddOptions, typedResult } from './typed.js'
+import { addTypedJob, decodeData, encodeResult, resultOfType, type TypedAddOptions } from './typed.js'
 
 const DEFAULT_ATTEMPTS = 25
 const DEFAULT_BACKOFF = [2000, 7_200_000]
@@ -51,9 +51,9 @@ export class JobType<Data, Result = void> {
     return addTypedJob(queue, this.name, data, options)
   }
 
-  /** Waits for the result of a job, like `typedResult`. */
-  result(queue: Queue, id: string, options?: ResultOptions): Promise<Result> {
-    return typedResult(queue, id, options)
+  /** Waits for the result of a job, like `typedResult`. Throws PermanentError if the job has another type. */
+  result(queue: Queue, id: string, options: ResultOptions = {}): Promise<Result> {
+    return resultOfType(queue, id, options, this.name)
   }
 
   /**
@@ -72,7 +72,7 @@ export class JobType<Data, Result = void> {
   /** Returns the handler that calls a function for each attempt. The data is not validated against `Data`. */
   handle(run: (data: Data, job: Job) => Result | Promise<Result>): TypedHandler {
     check(typeof run === 'function', 'the handler', 'a function', run)
-    const handler = async (job: Job) => encodeResult(await run(decodeData(job) as Data, job))
+    const handler = async (job: Job) => encodeResult(checkHasRun(await run(decodeData(job) as Data, job)))
     return { type: this.name, policy: { ...this.#limits, handler } }
   }
 }

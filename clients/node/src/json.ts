@@ -1,7 +1,7 @@
 // JSON with exact integers.
 import { types } from 'node:util'
 import { textOf } from './errors.js'
-import { copyBytes, rejectOpaque } from './fields.js'
+import { copyBytes, type Reject, rejectOpaque, zonedTimeText } from './fields.js'
 import { check } from './options.js'
 
 /** TypeScript does not declare JSON.rawJSON, or a reviver's context. */
@@ -14,10 +14,12 @@ const exact = JSON as unknown as {
  * Returns JSON in which a bigint is a number, and bytes are base64. Rejects values that JSON would
  * lose. Errors begin with `what`.
  */
-export function stringifyExact(what: string, value: unknown): string {
+export function stringifyExact(what: string, value: unknown, reject: Reject = rejectOpaque): string {
   let json: string | undefined
   try {
-    json = JSON.stringify(value, replace)
+    json = JSON.stringify(value, function (this: Record<string, unknown>, key, value: unknown) {
+      return zonedTimeText(this, key, value) ?? replace(this, key, value, reject)
+    })
   } catch (cause) {
     throw new TypeError(`${what} must be a JSON value: ${textOf(cause)}`, { cause })
   }
@@ -25,13 +27,13 @@ export function stringifyExact(what: string, value: unknown): string {
   return json
 }
 
-function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {
+function replace(holder: Record<string, unknown>, key: string, value: unknown, reject: Reject): unknown {
   if (typeof value === 'object') {
-    const original = this[key] // before its toJSON
+    const original = holder[key] // before its toJSON
     if (types.isDate(original) && value === null) {
       throw new TypeError('JSON has no Invalid Date')
     }
-    return copyBytes(original)?.toString('base64') ?? rejectOpaque(key, value)
+    return copyBytes(original)?.toString('base64') ?? reject(key, value)
   }
   if (typeof value === 'number' && !Number.isFinite(value)) {
     throw new TypeError(`JSON has no ${value}`)

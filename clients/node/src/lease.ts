@@ -40,7 +40,7 @@ class Delivery implements Job {
 /** A job that the worker holds, from its delivery until its result is stored. */
 export class Lease {
   readonly job: Job
-  readonly policy: Policy
+  policy: Policy
   /** When the server last confirmed that the worker owns the job. */
   renewed = now()
   /** The worker is known not to own this delivery, so it must send no result. */

@@ -1,6 +1,6 @@
 import { Caller } from './caller.js'
 import { Connection, type ConnectionOptions } from './connection.js'
-import { codeOf, ignoreMissing, isOutage, isUnsupported, namingKey, textOf, TimeoutError } from './errors.js'
+import { codeOf, ignoreMissing, isOutage, isUnsupported, namingKey, PermanentError, textOf, TimeoutError } from './errors.js'
 import { HistoryCheck } from './history.js'
 import { Pace } from './pace.js'
 import {
@@ -56,14 +56,15 @@ export class Lookups {
     return reply ?? parseStatus([])
   }
 
-  async result(id: string, timeout: number, signal?: AbortSignal): Promise<Buffer | null> {
+  /** Throws if `type` is given, and the job has another. */
+  async result(id: string, timeout: number, signal?: AbortSignal, type?: string): Promise<Buffer | null> {
     signal?.throwIfAborted()
     const wait = new AbortController()
     const unfollow = signal && this.#follow(signal, wait)
     let latest = 'the server has not replied'
     this.#waits.add(wait)
     try {
-      const finished = this.#awaitEnd(id, wait.signal, text => { latest = text }).then(async job => {
+      const finished = this.#awaitEnd(id, type, wait.signal, text => { latest = text }).then(async job => {
         if (job.state === 'unknown' && await this.#history.isMissing()) {
           throw this.#noHistory(id)
         }
@@ -118,19 +119,27 @@ export class Lookups {
     throw new JobFailedError(`queue "${this.#stream}": job ${id} is ${job.state}${reason ? `: ${reason}` : ''}`, job)
   }
 
+  #checkType(id: string, job: JobStatus | undefined, type: string | undefined): void {
+    if (type !== undefined && job?.type && job.type !== type) {
+      throw new PermanentError(`queue "${this.#stream}": job ${id} has the type "${job.type}", not "${type}": ` +
+        'ask for its result through that type, or check the ID')
+    }
+  }
+
   #noHistory(id: string): Error {
     return new NoHistoryError(`queue "${this.#stream}": cannot report the outcome of job ${id}, because ` +
       `group "${this.#group}" keeps no finished jobs: give its workers the option history`)
   }
 
   /** Returns the final status. `note` receives the reason for each wait. */
-  async #awaitEnd(id: string, signal: AbortSignal, note: (text: string) => void): Promise<JobStatus> {
+  async #awaitEnd(id: string, type: string | undefined, signal: AbortSignal, note: (text: string) => void): Promise<JobStatus> {
     const seen = { queue: false, job: false }
     for (let delay = FIRST_POLL; ; delay = Math.min(delay * 1.5, LONGEST_POLL)) {
       signal.throwIfAborted()
       let job: JobStatus | undefined
       try {
         job = await this.#find(id)
+        this.#checkType(id, job, type)
         const hasQueue = Boolean(job?.revision)
         const isKnown = job !== undefined && job.state !== 'unknown'
         if ((seen.queue && !hasQueue) || (seen.job && !isKnown)) {
@@ -149,6 +158,7 @@ export class Lookups {
           id = job.id ?? id
           note(`it is ${job.state}`)
           job = await this.#block(id, job)
+          this.#checkType(id, job, type)
         }
         if (job && (hasQueue || job.state !== 'unknown') && !job.redrivenAs && !isUnfinished(job)) {
           return job

@@ -2,8 +2,8 @@
 import { inspect } from 'node:util'
 
 /**
- * An internal option of `add`: the type of a typed job. The ID of such a job, if delayed, names no
- * other job while the server knows this one.
+ * An internal option of `add` and `result`: the type of a typed job. The ID of such a job, if delayed,
+ * names no other job while the server knows this one.
  */
 export const JOB_TYPE = Symbol('job type')
 

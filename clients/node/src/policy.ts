@@ -1,6 +1,12 @@
 // How a worker runs a job, and what follows a failure.
+import { types } from 'node:util'
 import { RetryAfter, retryOf } from './errors.js'
 import type { Job } from './job.js'
+
+// The delay of a foreign job grows with its age, so that a backlog which no worker can run keeps none busy.
+// It is random, because jobs that come due together exceed the free slots of the right worker, and are returned again.
+const FIRST_FOREIGN_DELAY = 2000
+const MAX_FOREIGN_DELAY = 300_000
 
 /** A plain worker has one policy, and a typed worker one for each type. */
 export interface Policy {
@@ -14,11 +20,31 @@ export interface Policy {
   backoff?: [first: number, longest: number]
 }
 
-/** Returns a job to its group without using an attempt, because the worker does not know its type. */
-export class UnknownType extends RetryAfter {}
+/** Returns a job to its group without using an attempt, because it is meant for another worker. */
+export class ForeignJob extends RetryAfter {}
 
 /** Ends a job that has arrived with no attempt left, as after a crash in its last one. */
 export class AttemptsUsedUp extends Error {}
+
+/** Returns the policy that ends an attempt with an error, and calls no handler. */
+export function rejecting(error: Error, type?: string): Policy {
+  return { type, handler: () => { throw error }, timeout: Infinity, maxAttempts: 0 }
+}
+
+/** Returns the policy for a job that is meant for another worker. */
+export function returning(job: Job, reason: string): Policy {
+  const longest = Math.max((Date.now() - parseInt(job.id)) / 4, FIRST_FOREIGN_DELAY)
+  const delay = Math.min(longest * (1 - Math.random() * 0.9), MAX_FOREIGN_DELAY)
+  return rejecting(new ForeignJob(delay, reason))
+}
+
+/** Returns what a program's handler has returned. Throws if that shows that the handler has not run. */
+export function checkHasRun<T>(returned: T): T {
+  if (types.isGeneratorObject(returned)) {
+    throw new TypeError('the handler is a generator, so its body has not run')
+  }
+  return returned
+}
 
 /** Returns the number of a job's last attempt. `groupLimit` is that of DEADLETTER, or 0. */
 export function lastAttempt(policy: Policy, groupLimit: number): number {
@@ -29,7 +55,7 @@ export function lastAttempt(policy: Policy, groupLimit: number): number {
 export function nackOf(thrown: unknown, attempt: number, policy: Policy, groupLimit: number): { mode: string, delay?: number } {
   const requested = retryOf(thrown)
   if (policy.maxAttempts === 0) {
-    return thrown instanceof UnknownType ? { mode: 'SILENT', delay: thrown.delay } : { mode: 'FATAL' }
+    return thrown instanceof ForeignJob ? { mode: 'SILENT', delay: thrown.delay } : { mode: 'FATAL' }
   }
   if (requested === 'never') {
     return { mode: 'FATAL' }

@@ -13,6 +13,8 @@ const INFO_TIMEOUT = 2000 // on a topic, XQ.INFO waits for every shard, but XADD
 /** These fields of a typed job cannot hold its key. */
 const RESERVED = ['type', 'data', 'unique', 'priority']
 
+const FAIR = 'FAIRBY tenant'
+
 /** Checks that the server will honor the options of a typed job, and sets UNIQUEBY. */
 export class Preflight {
   readonly #caller: Caller
@@ -30,14 +32,24 @@ export class Preflight {
     this.#track = track
   }
 
-  /**
-   * Returns the field by which the queue orders keys. Checks run one at a time, so that concurrent
-   * adds share one lookup, and keep their order.
-   */
+  /** Returns the field by which the queue orders keys. */
   run(needs: TypedFields, timeout: number): Promise<string> {
+    return this.#inTurn(timeout, deadline => this.#check(needs, deadline))
+  }
+
+  /** Reports whether the group is known to serve tenants in turn. */
+  isFair(timeout: number): Promise<boolean> {
+    return this.#inTurn(timeout, async deadline => {
+      await this.#refresh(deadline)
+      return sortOf(this.#ownGroup() ?? []) === FAIR
+    })
+  }
+
+  /** Checks run one at a time, so that concurrent adds share one lookup, and keep their order. */
+  #inTurn<T>(timeout: number, check: (deadline: number) => Promise<T>): Promise<T> {
     return this.#track(async () => {
       const deadline = now() + timeout
-      const checked = this.#turn.then(() => this.#check(needs, deadline))
+      const checked = this.#turn.then(() => check(deadline))
       this.#turn = checked.catch(() => {})
       if (!await within(timeout, checked)) {
         throw new TimeoutError(`timed out after ${timeout} ms waiting for the server`)
@@ -46,7 +58,7 @@ export class Preflight {
     })
   }
 
-  async #check({ key, priority, unique }: TypedFields, deadline: number): Promise<string> {
+  async #check({ key, priority, tenant, unique }: TypedFields, deadline: number): Promise<string> {
     let keyField = 'key'
     if (key !== undefined) {
       await this.#refresh(deadline)
@@ -55,6 +67,10 @@ export class Preflight {
     } else if (priority !== undefined) {
       await this.#refresh(deadline)
       this.#checkSort('priority', 'PRIORITYBY priority')
+    } else if (tenant !== undefined) {
+      await this.#refresh(deadline)
+      this.#checkTenantKey()
+      this.#checkSort('tenant', FAIR)
     }
     if (unique !== undefined && now() >= this.#uniqueExpires) {
       await this.#ensureUnique(deadline)
@@ -84,19 +100,34 @@ export class Preflight {
     }
     const name = String(field(this.#info, 'key'))
     if (name === '' || RESERVED.includes(name)) {
-      const layout = name === '' ? 'has no KEY' : `has the KEY ${name}`
-      throw this.#unsupported('key', `the topic ${layout}; use a topic with the KEY key`)
+      throw this.#wrongTopicKey('key', name)
     }
     return name
   }
 
+  #checkTenantKey(): void {
+    const name = String(field(this.#info, 'key'))
+    if (field(this.#info, 'shards') && name !== 'tenant') {
+      throw this.#wrongTopicKey('tenant', name)
+    }
+  }
+
+  #wrongTopicKey(option: string, name: string): Error {
+    const layout = name === '' ? 'has no KEY' : `has the KEY ${name}`
+    return this.#unsupported(option, `the topic ${layout}; use a topic with the KEY ${option}`)
+  }
+
+  #ownGroup(): unknown[] | undefined {
+    return groupsOf(this.#info).find(group => String(field(group, 'name')) === this.#group)
+  }
+
   /** A group without consumers may be about to get its settings from the first worker. */
   #checkSort(option: string, needed: string): void {
-    const group = groupsOf(this.#info).find(group => String(field(group, 'name')) === this.#group)
+    const group = this.#ownGroup()
     if (!group) {
       return
     }
-    const sort = parseSettings(group).find(([name]) => SORTS.includes(name))?.flat().join(' ')
+    const sort = sortOf(group)
     const conflicts = sort === undefined ? Number(field(group, 'consumers')) > 0 : sort !== needed
     if (conflicts) {
       throw this.#unsupported(option, `group "${this.#group}" needs ${needed}, but has ${sort ?? 'no order'}`)
@@ -160,6 +191,10 @@ export class Preflight {
 
 function groupsOf(info: unknown[]): unknown[][] {
   return (field(info, 'groups') ?? []) as unknown[][]
+}
+
+function sortOf(group: unknown[]): string | undefined {
+  return parseSettings(group).find(([name]) => SORTS.includes(name))?.flat().join(' ')
 }
 
 function ignoreRejection(error: unknown): undefined {

@@ -1,15 +1,13 @@
-import { randomUUID } from 'node:crypto'
 import { Bulk } from './bulk.js'
 import { CALL_TIMEOUT, Caller } from './caller.js'
 import { Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
-import { codeOf, isUnsupported, UnknownOutcomeError } from './errors.js'
+import { codeOf, isUnsupported } from './errors.js'
 import { encodeFields } from './fields.js'
-import type { Ticket } from './link.js'
 import { Lookups } from './lookups.js'
 import { check, checkDelay, checkDuration, checkFlag, checkKeys, checkName, checkTimeout, JOB_TYPE } from './options.js'
 import { Preflight } from './preflight.js'
-import type { Command } from './resp.js'
-import { runningJob } from './running.js'
+import { Producer } from './producer.js'
+import { currentTenant } from './running.js'
 import { type Counts, isEntryId, type JobStatus } from './status.js'
 import { Telemetry } from './telemetry.js'
 import { now, timeUntil } from './time.js'
@@ -32,7 +30,7 @@ export interface AddOptions {
   /**
    * Adds the job after this many milliseconds, or at once if that is 0 or less. `id` then prevents
    * duplicates among delayed jobs, until the deduplication window after the due time has ended.
-   * Cancelling the job frees its `id`, and its handler can add a successor with the same `id`.
+   * Cancelling the job frees its `id`, and while this process runs the job, it can add a successor with that `id`.
    */
   delay?: number
   /**
@@ -62,20 +60,6 @@ export interface ResultOptions {
   signal?: AbortSignal
 }
 
-/** A job that does not recur. */
-interface NewJob {
-  id?: string
-  once: boolean
-  delay: number
-  entry: Command
-}
-
-/** The IDMP producer of jobs with a deduplication ID. The Python package uses the same. */
-const SHARED_PRODUCER = 'jobs'
-
-/** For how long a server that has rejected DEDUP is assumed to lack it, in milliseconds. */
-const LACKS_DEDUP_FOR = 60_000
-
 /** Adds jobs to a stream or a topic, and follows them. It connects on first use. */
 export class Queue {
   readonly name: string
@@ -86,10 +70,8 @@ export class Queue {
   readonly #caller: Caller
   readonly #lookups: Lookups
   readonly #telemetry?: Telemetry
-  readonly #producer = randomUUID()
+  readonly #producer: Producer
   readonly #calls = new Set<Promise<unknown>>()
-  #added = 0
-  #lacksDedupUntil = 0
   #closed?: Error
 
   constructor(name: string, options: QueueOptions = {}) {
@@ -99,6 +81,7 @@ export class Queue {
     this.#caller = new Caller(name, this.#connection)
     this.#group = checkName('group', options.group ?? 'workers')
     this.#lookups = new Lookups(name, this.#group, options)
+    this.#producer = new Producer(this.#caller, this.#group)
     this.#telemetry = Telemetry.ifEnabled(options.telemetry, name)
     this._preflight = new Preflight(this.#lookups.caller, this.#group, start => this.#track(start))
   }
@@ -127,18 +110,19 @@ export class Queue {
     check(id === undefined || typeof id === 'function', 'id', 'a function', id)
     const bulk = new Bulk(this.#caller, checkTimeout(timeout))
     const add = (trace?: object) => bulk.run(jobs, fields => (
-      this.#xadd(encodeFields(fields, trace), id && checkName('id', id(fields)))
+      this.#producer.xadd(encodeFields(fields, trace), id && checkName('id', id(fields)))
     ))
     return this.#track(() => this.#telemetry?.send(add, () => bulk.added) ?? add())
   }
 
   /**
    * Begins a workflow, by default with a random ID. In a handler, pass the ID of its job, so that a
-   * retry adds no step twice.
+   * retry adds no step twice. In a fair queue, the steps then inherit the tenant of that job.
    */
   workflow(id?: string): Workflow {
+    const tenant = currentTenant()
     const workflow: Workflow = new Workflow(id, (steps, timeout) => {
-      const add = (trace?: object) => this.#addSteps(`workflow "${workflow.id}"`, steps, timeout, trace)
+      const add = (trace?: object) => this.#addSteps(`workflow "${workflow.id}"`, steps, tenant, timeout, trace)
       return this.#track(() => this.#telemetry?.send(add, () => steps.length) ?? add())
     })
     return workflow
@@ -161,7 +145,8 @@ export class Queue {
     checkKeys('result', options, ['timeout', 'signal', 'raw'])
     const raw = checkFlag('raw', options.raw)
     this.#checkOpen()
-    const result = await this.#lookups.result(checkName('id', id), checkTimeout(options.timeout ?? Infinity), options.signal)
+    const timeout = checkTimeout(options.timeout ?? Infinity)
+    const result = await this.#lookups.result(checkName('id', id), timeout, options.signal, typeOf(options))
     return raw ? result : result?.toString() ?? null
   }
 
@@ -194,81 +179,29 @@ export class Queue {
   #add(fields: object, options: AddOptions, trace?: object): Promise<string> {
     checkKeys('add', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout'])
     const id = options.id === undefined ? undefined : checkName('id', options.id)
-    const delay = checkDelay(options.delay ?? 0)
-    const timeout = checkTimeout(options.timeout ?? CALL_TIMEOUT)
+    const delay = options.delay === undefined ? undefined : checkDelay(options.delay ?? 0)
+    const deadline = now() + checkTimeout(options.timeout ?? CALL_TIMEOUT)
+    const type = typeOf(options)
+
     const rule = recurrence(options)
     if (rule && id) { // without the trace, which would never end
-      const command = ['XQ.SCHEDULE', this.name, id, ...rule, '*', ...encodeFields(fields)]
-      return this.#caller.write(`schedule "${id}"`, command, timeout).then(() => id)
+      return this.#producer.addRecurring(id, rule, { type, entry: encodeFields(fields), deadline })
     }
-    const entry = encodeFields(fields, trace)
-    const job = { id, once: id === undefined || JOB_TYPE in options, delay, entry }
-    if (id !== undefined && options.delay !== undefined && now() >= this.#lacksDedupUntil) {
-      return this.#addDeduplicated(id, job, timeout)
-    }
-    return this.#addWithoutDedup(job, timeout)
+    return this.#producer.add(id, delay, { type, entry: encodeFields(fields, trace), deadline })
   }
 
-  /** DEDUP detects a repetition also after the due time. It needs level 9. */
-  async #addDeduplicated(name: string, job: NewJob, timeout: number): Promise<string> {
-    const began = now()
-    const due = began + job.delay
-    const after = runningJob(this.name)
-    const conditions = ['DEDUP', ...job.once ? ['ONCE'] : [], ...after ? ['EXCEPT', after] : []]
-    const send = (ticket: Ticket) => (
-      this.#connection.send(['XQ.SCHEDULE', this.name, name, ...conditions, 'IN', timeLeft(due, job.delay), '*', ...job.entry], ticket)
-    )
-    try {
-      await this.#caller.deduplicated(`delayed job "${name}"`, 1, timeout, send, due)
-      return name
-    } catch (error) {
-      if (error instanceof UnknownOutcomeError || !isUnsupported(error)) {
-        throw error
-      }
-    }
-    this.#lacksDedupUntil = now() + LACKS_DEDUP_FOR
-    return this.#addWithoutDedup(job, timeUntil(began + timeout))
-  }
-
-  #addWithoutDedup({ id, once, delay, entry }: NewJob, timeout: number): Promise<string> {
-    if (delay > 0) {
-      return this.#addDelayed(id ?? randomUUID(), once, delay, entry, timeout)
-    }
-    const command = this.#xadd(entry, id)
-    return this.#caller.deduplicated('the job', 1, timeout, ticket => this.#connection.send(command, ticket)).then(String)
-  }
-
-  #xadd(entry: Command, id?: string): Command {
-    const producer = id === undefined ? this.#producer : SHARED_PRODUCER
-    return ['XADD', this.name, 'IDMP', producer, id ?? String(++this.#added), '*', ...entry]
-  }
-
-  /**
-   * NX detects a repetition only until the job is due, because its name is then free again. ONCE
-   * detects it while the server knows the job, so it is for names that programs do not reuse.
-   */
-  async #addDelayed(name: string, once: boolean, delay: number, entry: Command, timeout: number): Promise<string> {
-    const what = `delayed job "${name}"`
-    const due = now() + delay
-    const send = (ticket: Ticket) => (
-      this.#connection.send(['XQ.SCHEDULE', this.name, name, once ? 'ONCE' : 'NX', 'IN', timeLeft(due, delay), '*', ...entry], ticket)
-    )
-    const { reply, repeated } = await this.#caller.call({ what, timeout, send, resendBefore: () => due })
-    if (reply === 1 && repeated && now() >= due) {
-      throw this.#caller.unknown(what, 'a retry ended after the due time, so the job may run twice')
-    }
-    return name
-  }
-
-  async #addSteps(what: string, steps: NewStep[], timeout: number, trace?: object): Promise<void> {
+  async #addSteps(what: string, steps: NewStep[], tenant: string | undefined, timeout: number, trace?: object): Promise<void> {
     const deadline = now() + timeout
-    for (const option of ['key', 'priority'] as const) {
+    for (const option of ['key', 'priority', 'tenant'] as const) {
       const step = steps.find(step => step.needs[option] !== undefined)
       if (step) {
         await this._preflight.run(step.needs, timeUntil(deadline))
       }
     }
-    const commands = steps.map(({ name, after, always, fields }) => [
+    const isFair = tenant !== undefined && await this._preflight.isFair(timeUntil(deadline))
+    const completed = isFair ? steps.map(step => inheriting(step, tenant)) : steps
+
+    const commands = completed.map(({ name, after, always, fields }) => [
       'XQ.SCHEDULE', this.name, name, 'AFTER', this.#group, String(after.length), ...after,
       ...always ? ['ALWAYS'] : [], '*', ...encodeFields(fields, trace),
     ])
@@ -350,13 +283,14 @@ export class Queue {
   }
 }
 
-function typeOf(options?: AddOptions & { [JOB_TYPE]?: string }): string | undefined {
-  return options?.[JOB_TYPE]
+/** Gives a step the tenant of the handler's job, unless it has a tenant or another order of its own. */
+function inheriting(step: NewStep, tenant: string): NewStep {
+  const hasOwn = Object.values(step.needs).some(value => value !== undefined)
+  return hasOwn ? step : { ...step, fields: { ...step.fields, tenant } }
 }
 
-/** Returns what is left of a delay, as the argument of IN. */
-function timeLeft(due: number, delay: number): string {
-  return String(Math.min(Math.max(Math.ceil(due - now()), 0), delay))
+function typeOf(options?: object & { [JOB_TYPE]?: string }): string | undefined {
+  return options?.[JOB_TYPE]
 }
 
 /** Returns the words of XQ.SCHEDULE for a recurring job, or undefined for any other. */

@@ -4,7 +4,7 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { TimeoutError } from './errors.js'
 import { gate } from './gate.js'
 import type { Lease } from './lease.js'
-import { running } from './running.js'
+import { runAs } from './running.js'
 import type { Telemetry } from './telemetry.js'
 import { within } from './time.js'
 
@@ -15,6 +15,8 @@ export const limits = {
 }
 
 interface Options {
+  stream: string
+  group: string
   telemetry?: Telemetry
   slots: () => number
   /** Called when an abandoned handler frees its slot. */
@@ -36,7 +38,7 @@ export class Runner {
     setMaxListeners(0, this.#closed.signal)
   }
 
-  /** Returns or throws the outcome of an attempt, which may be a promise. */
+  /** Returns the outcome of an attempt, as a promise. */
   run(lease: Lease): unknown {
     const { telemetry } = this.#options
     const attempt = () => lease.policy.timeout === Infinity ? this.#call(lease) : this.#callWithTimeout(lease)
@@ -49,13 +51,15 @@ export class Runner {
   }
 
   /** The scope keeps what a handler stores with AsyncLocalStorage.enterWith from the next job. */
-  #call({ job, policy: { handler } }: Lease): unknown {
-    return running.run(job.id, () => new AsyncResource('millrace.job').runInAsyncScope(handler, undefined, job))
+  #call({ job, policy: { handler } }: Lease): Promise<unknown> {
+    const { stream, group } = this.#options
+    const call = () => new AsyncResource('millrace.job').runInAsyncScope(handler, undefined, job)
+    return runAs({ stream, group, id: job.id, tenant: job.fields.tenant }, call)
   }
 
   async #callWithTimeout(lease: Lease): Promise<unknown> {
     const { timeout } = lease.policy
-    const outcome = new Promise(resolve => resolve(this.#call(lease)))
+    const outcome = this.#call(lease)
     const { signal } = this.#closed // the timer must not keep the process alive
     if (await within(timeout, outcome, signal) || signal.aborted) {
       return outcome

@@ -1,12 +1,44 @@
-// The job that the current code runs for. Its successor may have the same ID.
+// The jobs that this process runs. The successor of a job may have the same ID.
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { hostname } from 'node:os'
 import { isEntryId } from './status.js'
 
-/** Holds the entry ID during a call of a handler. */
-export const running = new AsyncLocalStorage<string>()
+/** Begins the name of each consumer of this process, in all its threads. */
+export const CONSUMER_PREFIX = `${hostname()}-${process.pid}-`
+
+export interface RunningJob {
+  stream: string
+  group: string
+  id: string
+  tenant?: string
+}
+
+const current = new AsyncLocalStorage<RunningJob>()
+const all = new Set<RunningJob>()
+
+/** Calls a handler in the context of its job, which counts as running until the handler ends. */
+export async function runAs(job: RunningJob, handler: () => unknown): Promise<unknown> {
+  all.add(job)
+  try {
+    return await current.run(job, handler)
+  } finally {
+    all.delete(job)
+  }
+}
 
 /** Returns the entry ID of the handler's job, or of the job that `millrace consume` has started this program for. */
-export function runningJob(stream: string): string | undefined {
-  const id = running.getStore() ?? (process.env.JOB_STREAM === stream ? process.env.JOB_ID : undefined)
+export function currentJobId(stream: string): string | undefined {
+  const id = current.getStore()?.id ?? (process.env.JOB_STREAM === stream ? process.env.JOB_ID : undefined)
   return id !== undefined && isEntryId(id) ? id : undefined
+}
+
+/** Returns the tenant of the handler's job. */
+export function currentTenant(): string | undefined {
+  return current.getStore()?.tenant || undefined
+}
+
+/** Returns the jobs of a queue that the other handlers of this thread run. */
+export function otherRunningJobs(stream: string): RunningJob[] {
+  const own = current.getStore()
+  return [...all].filter(job => job.stream === stream && job !== own)
 }

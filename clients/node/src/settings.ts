@@ -18,10 +18,12 @@ export interface GroupSettings {
   /** The retry delay in milliseconds, which doubles from `first` up to `longest`. */
   backoff?: [first: number, longest: number]
   /**
-   * Delivers only the jobs whose fields each match one of their patterns. The patterns replace
-   * the group's filter, and `{}` removes it.
+   * Delivers only the jobs whose fields each match one of their patterns; `{}` delivers all jobs.
+   * The filter applies to the whole group, so the worker fails if the group is in use with another.
    */
   filter?: Record<string, string | string[]>
+  /** Lets `filter` replace that of a group in use, for all its workers. */
+  replaceFilter?: boolean
   /** Runs jobs with the same value in this field one at a time, in order. */
   orderBy?: string
   /** Lets one read return this many jobs of an `orderBy` value. */
@@ -100,11 +102,13 @@ const STREAM: Table = {
   uniqueBy: checkName,
 }
 
-export const GROUP_SETTINGS = [...Object.keys(GROUP), 'maxAttempts', 'deadLetter', 'exclusive', 'filter', 'retention', 'perShard']
+export const GROUP_SETTINGS = [
+  ...Object.keys(GROUP), 'maxAttempts', 'deadLetter', 'exclusive', 'filter', 'replaceFilter', 'retention', 'perShard',
+]
 
 /** Checks the settings of the group, and returns their words. `currentDeadLetter` is the default of `deadLetter`. */
 export function groupWords(named: GroupSettings, currentDeadLetter: string | Buffer): (string | Buffer)[] {
-  const { maxAttempts, deadLetter, exclusive, filter, perShard } = named
+  const { maxAttempts, deadLetter, exclusive, filter, replaceFilter, perShard } = named
   const words: (string | Buffer)[] = wordsOf(GROUP, named, checkFlag('perShard', perShard))
   const unset: string[] = []
   if (deadLetter !== undefined) {
@@ -118,6 +122,9 @@ export function groupWords(named: GroupSettings, currentDeadLetter: string | Buf
     words.push('EXCLUSIVE')
   } else if (exclusive === false) {
     unset.push('EXCLUSIVE')
+  }
+  if (checkFlag('replaceFilter', replaceFilter)) {
+    check(filter !== undefined, 'filter', 'set along with replaceFilter', filter)
   }
   if (filter !== undefined) {
     words.push(...filterWords(filter))

@@ -9,9 +9,13 @@ export interface JobStatus {
   /** The entry ID. A scheduled job has none yet. */
   id: string | null
   state: JobState
+  /** The job's field `type`. It needs `history`, and is known from the first delivery on. */
+  type: string | null
   attempts: number | null
   consumer: string | null
   due: number | null
+  /** The start of the latest attempt. It needs `history`. */
+  started: number | null
   finished: number | null
   /** The error of the latest failed attempt. */
   error: string | null
@@ -90,9 +94,11 @@ export function parseStatus(reply: unknown[]): JobStatus {
   const job: JobStatus = {
     id: text('id'),
     state: text('state') as JobState | null ?? 'unknown',
+    type: text('type'),
     attempts: number('attempts'),
     consumer: text('consumer'),
     due: number('due'),
+    started: number('started'),
     finished: number('finished'),
     error: text('error'),
     progress: text('progress'),

@@ -2,7 +2,7 @@ import type * as OpenTelemetry from '@opentelemetry/api'
 import { retryOf, textOf, toError } from './errors.js'
 import type { Job } from './job.js'
 import { checkFlag } from './options.js'
-import { UnknownType } from './policy.js'
+import { ForeignJob } from './policy.js'
 import { now } from './time.js'
 
 const SCOPE = 'millrace'
@@ -124,7 +124,7 @@ function classOf(error: unknown): string {
   if (retry === 'never') {
     return 'hopeless'
   }
-  return retry !== undefined && error instanceof UnknownType ? 'blameless' : 'failed'
+  return retry !== undefined && error instanceof ForeignJob ? 'blameless' : 'failed'
 }
 
 function loadApi(): typeof OpenTelemetry {

@@ -1,4 +1,5 @@
 // The fields of a new typed job.
+import { rejectHidden } from './fields.js'
 import { stringifyExact } from './json.js'
 import { check, checkName } from './options.js'
 
@@ -14,12 +15,14 @@ export interface TypedFields {
    * job. It needs a stream, and cannot be combined with a `delay`, unless the job recurs.
    */
   unique?: string
-  /** From 0 to 255; higher priorities run first. The workers need `priorityBy: 'priority'`. */
+  /** From 0 to 255; higher priorities run first. The workers need `prioritized`, or `priorityBy: 'priority'`. */
   priority?: number
+  /** The queue serves its tenants in turn. The workers need `fair`, or `fairBy: 'tenant'`. */
+  tenant?: string
 }
 
-export function encodeJob(type: string, data: unknown, { key, unique, priority }: TypedFields): object {
-  const fields: Record<string, string> = { type: checkType(type), data: stringifyExact('the data', data) }
+export function encodeJob(type: string, data: unknown, { key, unique, priority, tenant }: TypedFields): object {
+  const fields: Record<string, string> = { type: checkType(type), data: stringifyExact('the data', data, rejectHidden) }
   if (key !== undefined) {
     fields.key = checkName('key', key)
   }
@@ -33,6 +36,12 @@ export function encodeJob(type: string, data: unknown, { key, unique, priority }
     const valid = Number.isInteger(priority) && priority >= 0 && priority <= MAX_PRIORITY
     check(valid, 'priority', `an integer from 0 to ${MAX_PRIORITY}`, priority)
     fields.priority = String(priority)
+  }
+  if (tenant !== undefined) {
+    if (key !== undefined || priority !== undefined) {
+      throw new TypeError(`a job cannot have both tenant and ${key === undefined ? 'priority' : 'key'}: a fair queue has no other order`)
+    }
+    fields.tenant = checkName('tenant', tenant)
   }
   return fields
 }

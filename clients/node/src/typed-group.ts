@@ -6,24 +6,34 @@ const DEFAULT_HISTORY = 86_400_000
 /** The highest limit of DEADLETTER. */
 const MAX_DELIVERIES = 1_000_000
 const STREAM_LIMITS = ['MAXLEN', 'MAXAGE', 'MAXBYTES', 'REFUSE', 'REFUSEBYTES', 'COMPACTBY']
+/** The most types that a read can name. */
+const MAX_TYPES = 1024
+
+export const TYPED_GROUP = 'workers'
+
+/** The option of typed jobs by which a queue sorts them. */
+export type Order = 'key' | 'priority' | 'tenant'
 
 export class TypedGroup {
+  /** The option of XREADGROUP that asks for the worker's types. It is empty if there are too many. */
+  readonly readOption: string[]
   readonly #stream: string
   readonly #attempts: number
-  readonly #prioritized: boolean
+  readonly #order: Order
 
   /** `attempts` is the most of any type. */
-  constructor(stream: string, attempts: number, prioritized: boolean) {
+  constructor(stream: string, types: string[], attempts: number, order: Order) {
+    this.readOption = types.length > MAX_TYPES ? [] : ['TYPES', String(types.length), ...types]
     this.#stream = stream
     this.#attempts = Math.min(attempts, MAX_DELIVERIES)
-    this.#prioritized = prioritized
+    this.#order = order
   }
 
   /** Returns the settings to send. Throws if the group sorts its jobs in another way. */
   settingsFor(info: GroupInfo): GroupSettings {
     const lacks = (name: string) => !info.used && !info.settings.has(name)
     return {
-      ...this.#order(info),
+      ...this.#sortSettings(info),
       maxAttempts: lacks('DEADLETTER') ? this.#attempts : this.raisedLimit(info),
       history: lacks('HISTORY') ? DEFAULT_HISTORY : undefined,
       consumerIdle: lacks('CONSUMERIDLE') ? DEFAULT_CONSUMER_IDLE : undefined,
@@ -40,22 +50,49 @@ export class TypedGroup {
     return settings.size === 0 && !used && ownsStream && !STREAM_LIMITS.some(name => streamSettings.has(name))
   }
 
-  #order({ settings, streamSettings, keyField }: GroupInfo): GroupSettings {
-    const needs = this.#prioritized ? 'PRIORITYBY priority' : keyField && `ORDERBY ${keyField}`
-    const compactBy = streamSettings.get('COMPACTBY')?.[0].toString()
+  #sortSettings(info: GroupInfo): GroupSettings {
+    const [needs, settings] = this.#neededSort(info)
+    const compactBy = info.streamSettings.get('COMPACTBY')?.[0].toString()
     if (compactBy !== undefined && needs && needs !== `ORDERBY ${compactBy}`) {
       throw new Error(`"${this.#stream}" is compacted by ${compactBy}, and its queues are ordered by that field, ` +
         `but this worker needs ${needs}; use another stream`)
     }
-    const sort = SORTS.find(name => settings.has(name))
-    const has = sort ? `${sort} ${String(settings.get(sort)?.[0])}` : ''
+
+    const sort = SORTS.find(name => info.settings.has(name))
+    const has = sort ? `${sort} ${String(info.settings.get(sort)?.[0])}` : ''
     if (has === needs) {
       return {}
     }
     if (has) {
-      throw new Error(`the group of "${this.#stream}" has ${has}, but this worker needs ${needs || 'no order'}; ` +
-        'give all workers the same option prioritized, or unset the order')
+      throw this.#otherSort(info, has, needs)
     }
-    return this.#prioritized ? { priorityBy: 'priority' } : { orderBy: keyField }
+    return settings
+  }
+
+  /** Returns the sort as XQ.INFO reports it, and as settings. */
+  #neededSort({ isTopic, keyField }: GroupInfo): [string, GroupSettings] {
+    switch (this.#order) {
+      case 'key':
+        return [keyField && `ORDERBY ${keyField}`, { orderBy: keyField }]
+      case 'priority':
+        return ['PRIORITYBY priority', { priorityBy: 'priority' }]
+      case 'tenant':
+        if (isTopic && keyField !== 'tenant') {
+          const layout = keyField ? `has the KEY ${keyField}` : 'has no KEY'
+          throw new Error(`the topic "${this.#stream}" ${layout}, but a fair worker needs a topic with the KEY tenant`)
+        }
+        return ['FAIRBY tenant', { fairBy: 'tenant' }]
+    }
+  }
+
+  #otherSort({ settings }: GroupInfo, has: string, needs: string): Error {
+    const [sort] = has.split(' ')
+    const dependents = ['BATCH', 'KEYLIMIT', 'KEYRATE'].filter(name => settings.has(name))
+    const command = ['XQ.ALTER', this.#stream, 'GROUP', TYPED_GROUP, needs, 'UNSET', sort, ...dependents].filter(Boolean).join(' ')
+    const advice = has === 'FAIRBY tenant'
+      ? 'the queue is fair, so set the option fair'
+      : 'give all workers the same options prioritized and fair'
+    return new Error(`the group of "${this.#stream}" has ${has}, but this worker needs ${needs || 'no order'}; ${advice}, ` +
+      `or replace the order, also for the waiting jobs, with: ${command}`)
   }
 }

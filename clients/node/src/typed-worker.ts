@@ -4,17 +4,13 @@ import { CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
 import { Group } from './group.js'
 import type { TypedHandler } from './job-type.js'
 import type { Job } from './job.js'
-import { check, checkFlag, checkKeys } from './options.js'
-import { AttemptsUsedUp, type Policy, UnknownType } from './policy.js'
-import { TypedGroup } from './typed-group.js'
+import { check, checkCount, checkFlag, checkKeys } from './options.js'
+import { AttemptsUsedUp, type Policy, rejecting, returning } from './policy.js'
+import { type Order, TYPED_GROUP, TypedGroup } from './typed-group.js'
 import { notTyped } from './typed.js'
 import type { WorkerOptions } from './worker.js'
 
 const DEFAULT_CONCURRENCY = 16
-// The delay of an unknown type grows with the job's age, so that a backlog which no worker knows keeps none busy.
-// It is random, because jobs that come due together exceed the free slots of the right worker, and are returned again.
-const FIRST_UNKNOWN_DELAY = 2000
-const MAX_UNKNOWN_DELAY = 300_000
 
 const SHARED_OPTIONS = ['telemetry', 'ackWait', 'history', 'rate', 'perShard', 'retention'] as const
 
@@ -23,28 +19,50 @@ export interface TypedWorkerOptions extends ConnectionOptions, Pick<WorkerOption
   concurrency?: number
   /** Runs the jobs with the highest `priority` first, instead of keeping the order of each `key`. */
   prioritized?: boolean
+  /** Serves each `tenant` in turn, instead of keeping the order of each `key`. */
+  fair?: boolean
+  /** Limits each tenant to this many running jobs, across all workers. Needs `fair`. Default: the group's limit. */
+  tenantLimit?: number
 }
 
 /**
  * Runs typed jobs, each with the handler and the limits of its type, and stores their results. It
- * returns a job of another type to the queue, without using an attempt.
+ * asks the server only for jobs of its types, and returns any other without using an attempt.
  */
 export class TypedWorker extends BaseWorker {
   constructor(name: string, handlers: readonly TypedHandler[], options: TypedWorkerOptions = {}) {
-    checkKeys('TypedWorker', options, [...CONNECTION_OPTIONS, ...SHARED_OPTIONS, 'concurrency', 'prioritized'])
-    const { prioritized, concurrency = DEFAULT_CONCURRENCY, ...shared } = options
+    checkKeys('TypedWorker', options, [...CONNECTION_OPTIONS, ...SHARED_OPTIONS, 'concurrency', 'prioritized', 'fair', 'tenantLimit'])
+    const { ackWait, history, rate, perShard, retention, tenantLimit, concurrency = DEFAULT_CONCURRENCY } = options
     const policies = policiesOf(handlers)
     const attempts = Math.max(...Array.from(policies.values(), policy => policy.maxAttempts))
-    const typed = new TypedGroup(name, attempts, checkFlag('prioritized', prioritized) ?? false)
+    const typed = new TypedGroup(name, [...policies.keys()], attempts, orderOf(options))
+
     super({
       connection: options,
-      group: new Group(name, 'workers', shared, typed),
+      group: new Group(name, TYPED_GROUP, { ackWait, history, rate, perShard, retention, keyLimit: tenantLimit }, typed),
       policyOf: job => policyOf(job, policies),
       concurrency,
       keepsResults: true,
       telemetry: options.telemetry,
     })
   }
+}
+
+function orderOf({ prioritized, fair, tenantLimit }: TypedWorkerOptions): Order {
+  checkFlag('prioritized', prioritized)
+  checkFlag('fair', fair)
+  if (prioritized && fair) {
+    throw new TypeError('a worker cannot be both prioritized and fair: a queue has one order')
+  }
+  if (tenantLimit !== undefined) {
+    checkCount('tenantLimit', tenantLimit)
+    check(fair === true, 'fair', 'true along with tenantLimit', fair)
+  }
+
+  if (fair) {
+    return 'tenant'
+  }
+  return prioritized ? 'priority' : 'key'
 }
 
 function policiesOf(handlers: readonly TypedHandler[]): Map<string, Policy> {
@@ -67,13 +85,7 @@ function policyOf(job: Job, policies: Map<string, Policy>): Policy {
   }
   const policy = policies.get(type)
   if (!policy) {
-    const longest = Math.max((Date.now() - parseInt(job.id)) / 4, FIRST_UNKNOWN_DELAY)
-    const delay = Math.min(longest * (1 - Math.random() * 0.9), MAX_UNKNOWN_DELAY)
-    return rejecting(new UnknownType(delay, `this worker has no handler for the job type ${inspect(type, { maxStringLength: 100 })}`))
+    return returning(job, `this worker has no handler for the job type ${inspect(type, { maxStringLength: 100 })}`)
   }
   return job.attempt > policy.maxAttempts ? rejecting(new AttemptsUsedUp('the job has no attempt left'), type) : policy
-}
-
-function rejecting(error: Error, type?: string): Policy {
-  return { type, handler: () => { throw error }, timeout: Infinity, maxAttempts: 0 }
 }

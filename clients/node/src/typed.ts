@@ -17,16 +17,19 @@ export interface TypedJob<Data = unknown> {
   data: Data
   key?: string
   priority?: number
+  tenant?: string
 }
 
 /**
  * Adds a job of a type with `queue.add`, and returns its entry ID, or the name of its schedule.
  * `data` is any JSON value, and can contain bigints and bytes. Rejects options that the queue cannot honor.
+ * Without a `delay`, an `id` deduplicates only jobs of this type. With a `delay`, `every` or `cron`, it
+ * throws if `id` belongs to another type.
  * With a `delay`, it also adds nothing while `id` finds a job that is unfinished or in the history.
  */
 export async function addTypedJob(queue: Queue, type: string, data: unknown, options: TypedAddOptions = {}): Promise<string> {
-  checkKeys('addTypedJob', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout', 'key', 'unique', 'priority'])
-  const { key, unique, priority, ...addOptions } = { ...options, [JOB_TYPE]: type }
+  checkKeys('addTypedJob', options, ['id', 'delay', 'every', 'cron', 'timeZone', 'timeout', 'key', 'unique', 'priority', 'tenant'])
+  const { key, unique, priority, tenant, ...addOptions } = { ...options, [JOB_TYPE]: type }
   const fields = encodeJob(type, data, options)
   if (unique !== undefined && options.every === undefined && options.cron === undefined) {
     if (checkDelay(options.delay ?? 0) > 0) {
@@ -34,12 +37,13 @@ export async function addTypedJob(queue: Queue, type: string, data: unknown, opt
     }
     delete addOptions.delay // it has passed, and only XADD checks unique
   }
-  if (key === undefined && unique === undefined && priority === undefined) {
+  const needs = { key, unique, priority, tenant }
+  if (Object.values(needs).every(value => value === undefined)) {
     return queue.add(fields, addOptions)
   }
   const timeout = checkTimeout(options.timeout ?? CALL_TIMEOUT)
   const deadline = now() + timeout
-  const keyField = await queue._preflight.run({ key, unique, priority }, timeout)
+  const keyField = await queue._preflight.run(needs, timeout)
   return queue.add(key === undefined ? fields : { ...fields, [keyField]: key }, { ...addOptions, timeout: timeUntil(deadline) })
 }
 
@@ -49,7 +53,7 @@ export async function addTypedJob(queue: Queue, type: string, data: unknown, opt
  * priority, it throws, and the worker releases the job and ends.
  */
 export function parseTypedJob<Data = unknown>(job: Pick<Job, 'id' | 'fields'>): TypedJob<Data> {
-  const { type, data, key, priority } = job.fields as Partial<Job['fields']>
+  const { type, data, key, priority, tenant } = job.fields as Partial<Job['fields']>
   if (type === undefined || !isType(type)) {
     throw notTyped(job, 'the field type is missing or invalid')
   }
@@ -61,7 +65,8 @@ export function parseTypedJob<Data = unknown>(job: Pick<Job, 'id' | 'fields'>): 
   }
   const decoded = decodeData(job) as Data
   parseHooks.get(job.fields)?.()
-  return { type, data: decoded, key: key || undefined, priority: priority ? Number(priority) : undefined }
+  const typed = { type, data: decoded, key: key || undefined, priority: priority ? Number(priority) : undefined }
+  return tenant ? { ...typed, tenant } : typed
 }
 
 export function decodeData(job: Pick<Job, 'id' | 'fields'>): unknown {
@@ -94,9 +99,15 @@ export function encodeResult(value: unknown): unknown {
  * Waits like `queue.result`, and returns the decoded result, or null if the job has none.
  * The result is not validated against `Result`.
  */
-export async function typedResult<Result = unknown>(queue: Queue, id: string, options: ResultOptions = {}): Promise<Result> {
+export function typedResult<Result = unknown>(queue: Queue, id: string, options: ResultOptions = {}): Promise<Result> {
+  return resultOfType(queue, id, options)
+}
+
+/** Is like typedResult, but throws if `type` is given, and the job has another. */
+export async function resultOfType<Result>(queue: Queue, id: string, options: ResultOptions, type?: string): Promise<Result> {
   checkKeys('typedResult', options, ['timeout', 'signal'])
-  const json = await queue.result(id, options) ?? 'null'
+  const typedOptions = { ...options, [JOB_TYPE]: type }
+  const json = await queue.result(id, typedOptions) ?? 'null'
   try {
     return parseExact(json) as Result
   } catch (cause) {

@@ -3,6 +3,7 @@ import { CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
 import { Group } from './group.js'
 import type { Job } from './job.js'
 import { check, checkKeys, checkTimeout } from './options.js'
+import { checkHasRun } from './policy.js'
 import { GROUP_SETTINGS, type GroupSettings } from './settings.js'
 
 /**
@@ -33,7 +34,7 @@ export class Worker extends BaseWorker {
     checkKeys('Worker', options, [...CONNECTION_OPTIONS, 'group', 'concurrency', 'timeout', 'telemetry', ...GROUP_SETTINGS])
 
     const policy = {
-      handler: (job: Job) => handler.call(this, job),
+      handler: async (job: Job) => checkHasRun(await handler.call(this, job)),
       timeout: checkTimeout(options.timeout ?? Infinity),
       maxAttempts: Infinity,
     }

@@ -20,7 +20,7 @@ export interface Step {
   readonly id: string
 }
 
-export interface StepOptions extends Pick<TypedFields, 'key' | 'priority'> {
+export interface StepOptions extends Pick<TypedFields, 'key' | 'priority' | 'tenant'> {
   /** The steps that must succeed first: at most 10,000, of the same workflow. */
   after?: readonly Step[]
   /** Runs the job once each step of `after` has succeeded, failed or been cancelled. */
@@ -51,16 +51,16 @@ export class Workflow {
 
   /** Appends a job to the workflow. Nothing is sent until `add`. */
   step<Data, Result>(type: StepType<Data, Result>, data: NoInfer<Data>, options: StepOptions = {}): Step {
-    checkKeys('step', options, ['after', 'always', 'key', 'priority'])
+    checkKeys('step', options, ['after', 'always', 'key', 'priority', 'tenant'])
     check(typeof type?.results === 'function', 'the type', 'a JobType', type)
-    const { key, priority } = options
-    const fields = encodeJob(type.name, data, { key, priority })
+    const needs = { key: options.key, priority: options.priority, tenant: options.tenant }
+    const fields = encodeJob(type.name, data, needs)
     const after = this.#namesOf(options.after ?? [])
     const always = checkFlag('always', options.always) ?? false
     const number = this.#counts.get(type.name) ?? 0
     const step = Object.freeze({ id: stepName(this.id, type.name, number) })
     this.#counts.set(type.name, number + 1)
-    this.#steps.set(step, { name: step.id, after, always, fields, needs: { key, priority } })
+    this.#steps.set(step, { name: step.id, after, always, fields, needs })
     return step
   }
 

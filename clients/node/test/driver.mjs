@@ -1,11 +1,12 @@
 // The program that the scenarios in integration/workers run: `driver.mjs work|add <JSON settings>`.
 import assert from 'node:assert/strict'
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { existsSync, readFileSync, writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   encodeResult, JobFailedError, JobType, NoHistoryError, parseTypedJob, PermanentError, Queue, ResultDroppedError,
-  RetryAfter, TypedWorker, UnknownOutcomeError, Worker,
+  RetryAfter, typedResult, TypedWorker, UnknownOutcomeError, Worker,
 } from 'millrace'
 
 /** Writes a line at once, so that it survives a SIGKILL. */
@@ -26,6 +27,13 @@ async function waitForFile(job, signal) {
 /** The queue of a worker, to which its handlers add jobs. */
 let ownQueue
 
+/** Calls a function outside the context of any handler. */
+const detached = AsyncLocalStorage.snapshot()
+
+function addSuccessor(job) {
+  return ownQueue.add({ ...job.fields, n: 'successor', do: 'ok' }, { id: job.fields.n, delay: 1 })
+}
+
 async function handle(job) {
   const action = job.fields.do
   print('START', job.id, job.attempt, job.fields.n ?? '')
@@ -42,7 +50,9 @@ async function handle(job) {
     revoke()
     throw job.attempt === 1 ? null : proxy
   } else if (action === 'successor') {
-    await ownQueue.add({ ...job.fields, n: 'successor', do: 'ok' }, { id: job.fields.n, delay: 1 })
+    await addSuccessor(job)
+  } else if (action === 'detached-successor') {
+    await detached(addSuccessor, job)
   } else if (action === 'sleep') {
     await sleep(Number(job.fields.ms))
   } else if (action === 'progress') {
@@ -78,6 +88,7 @@ const typedHandlers = {
   'results/%': (type, job) => new JobType(type).results(job),
   outcomes: (type, job) => new JobType(type).dependencies(job).map(({ id, state, result, dropped }) => [id, state, result, dropped]),
   echo: data => data,
+  tenant: (_, job) => job.fields.tenant ?? '',
   increment: data => BigInt(data) + 1n,
   countdown: n => n > 0 ? new JobType('countdown').add(ownQueue, n - 1, { id: 'countdown', delay: n - 2 }) : null,
   step: (fields, job) => handle({ ...job, fields }),
@@ -106,8 +117,9 @@ function newTypedWorker(settings, options) {
   const strict = new JobType('strict', { ...limits, maxAttempts: 2, timeout: settings.timeoutMs })
   const { group, ...shared } = options
   assert.equal(group, 'workers')
-  return new TypedWorker(settings.stream, [...handlers, strict.handle(typedHandlers.step)], {
-    ...shared, prioritized: Boolean(settings.priorityBy),
+  const registered = [...handlers, strict.handle(typedHandlers.step)].filter(({ type }) => settings.types?.includes(type) ?? true)
+  return new TypedWorker(settings.stream, registered, {
+    ...shared, prioritized: Boolean(settings.priorityBy), fair: settings.fair, tenantLimit: settings.tenantLimit,
   })
 }
 
@@ -129,6 +141,7 @@ function newWorker(settings) {
     timeout: settings.timeoutMs,
     backoff: settings.backoffMs,
     filter: filter && (filter === 'unset' ? {} : { customer: filter }),
+    replaceFilter: Boolean(filter && settings.replaceFilter),
   })
 }
 
@@ -165,19 +178,20 @@ const operations = {
   add: (queue, { fields, id, delayMs, everyMs, cron, timeZone, timeout }) => (
     queue.add(fields, { id, delay: delayMs, every: everyMs, cron, timeZone, timeout })
   ),
-  'typed-add'(queue, { type, data, id, delayMs, key, unique, priority }) {
+  'typed-add'(queue, { type, data, id, delayMs, everyMs, cron, timeZone, key, unique, priority, tenant }) {
     const value = parseTypedJob({ fields: { type, data } }).data // JSON.parse would round large integers
-    return new JobType(type).add(queue, value, { id, delay: delayMs, key, unique, priority })
+    return new JobType(type).add(queue, value, { id, delay: delayMs, every: everyMs, cron, timeZone, key, unique, priority, tenant })
   },
-  'typed-result': (queue, { id }) => (
-    new JobType('any').result(queue, id).then(result => encodeResult(result) ?? 'null', describeEnd)
-  ),
+  'typed-result'(queue, { id, type }) {
+    const waiting = type ? new JobType(type).result(queue, id) : typedResult(queue, id)
+    return waiting.then(result => encodeResult(result) ?? 'null', describeEnd)
+  },
   async workflow(queue, { id, steps }) {
     const flow = queue.workflow(id)
     const added = []
-    for (const { type, data, after = [], always } of steps) {
+    for (const { type, data, after = [], always, tenant } of steps) {
       const value = parseTypedJob({ fields: { type, data } }).data
-      added.push(flow.step(new JobType(type), value, { after: after.map(i => added[i]), always }))
+      added.push(flow.step(new JobType(type), value, { after: after.map(i => added[i]), always, tenant }))
     }
     await flow.add()
     return added.at(-1).id

@@ -245,9 +245,32 @@ describe('handlers', concurrently, () => {
     root.cause = error
     assert.match(describeFailure(error), /^€[^\ufffd]*Caused by: Error: root cause/)
     assert.ok(Buffer.byteLength(describeFailure(error)) <= 4096)
-    assert.match(describeFailure(new AggregateError([new TypeError('inner')], 'outer')), /^outer\n +at .*TypeError: inner/s)
+    assert.match(describeFailure(new AggregateError([new TypeError('inner')], 'outer')), /^outer\nCaused by: TypeError: inner\n/)
     assert.match(describeFailure(Object.defineProperty(new Error(), 'message', { get: assert.fail })), /cannot be read/)
   })
+
+  test('the causes of an error precede its stack', () => {
+    const error = new Error('fetch failed', { cause: new TypeError('refused', { cause: 'root' }) })
+    const order = /^fetch failed\nCaused by: TypeError: refused\nCaused by: root(\n +at .*)+\nStack of cause 1:(\n +at .*)+$/
+    assert.match(describeFailure(error), order)
+  })
+
+  for (const [name, handler] of [
+    ['a generator', function* () { yield }],
+    ['an async generator', async function* () { yield }],
+  ]) {
+    test(`${name} fails its job, in both kinds of workers`, async t => {
+      const [plain, typed] = [openQueue(t, `plain ${name}`), openQueue(t, `typed ${name}`)]
+      const mail = new millrace.JobType('mail', { maxAttempts: 1 })
+      startWorker(t, plain.name, { history, maxAttempts: 1 }, handler)
+      const worker = new millrace.TypedWorker(typed.name, [mail.handle(handler)], { url }).on('failed', () => {})
+      t.after(() => worker.close(0))
+
+      for (const queue of [plain, typed]) {
+        await assert.rejects(queue.result(await mail.add(queue, 1)), /is dead: the handler is a generator/)
+      }
+    })
+  }
 
   test('an async listener that throws is logged', async t => {
     const log = t.mock.method(console, 'error', () => {})
@@ -333,7 +356,8 @@ describe('handlers', concurrently, () => {
     const mail = new millrace.JobType('mail')
     await send('XADD', typed.name, '*', 'type', 'newer', 'data', '1')
     await mail.add(typed, 1)
-    const worker = new millrace.TypedWorker(typed.name, [mail.handle(() => {})], { url, concurrency: 1, telemetry: true })
+    const older = await startProxy(t, server, [{ command: 'TYPES', reply: '-ERR syntax error' }])
+    const worker = new millrace.TypedWorker(typed.name, [mail.handle(() => {})], { url: older, concurrency: 1, telemetry: true })
     t.after(() => worker.close())
     worker.on('error', () => {})
     const types = () => spans.filter(span => span.name.endsWith(typed.name)).map(span => span.attributes['messaging.job.type'])

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { describe, test } from 'node:test'
 import { JobType, ResultDroppedError, RetryAfter, TypedWorker, Worker } from 'millrace'
-import { concurrently, openQueue, send, until, url } from './fixtures.mjs'
+import { limits } from '../dist/feature.js'
+import { concurrently, openQueue, send, server, until, url } from './fixtures.mjs'
+import { startProxy } from './server.mjs'
 
 const hour = 3_600_000
 const mail = new JobType('mail')
@@ -29,6 +31,9 @@ describe('TypedWorker', concurrently, () => {
       [() => new TypedWorker('invalid', [() => {}], { url }), /the handlers must be/],
       [() => new TypedWorker('invalid', [idle, idle], { url }), /two handlers/],
       [() => new TypedWorker('invalid', [idle], { url, maxAttempts: 1 }), /has no option "maxAttempts"/],
+      [() => new TypedWorker('invalid', [idle], { url, fair: true, prioritized: true }), /both prioritized and fair/],
+      [() => new TypedWorker('invalid', [idle], { url, tenantLimit: 1 }), /fair must be true along with tenantLimit/],
+      [() => new TypedWorker('invalid', [idle], { url, fair: true, tenantLimit: 0 }), /tenantLimit must be/],
       [() => new Worker('invalid', () => {}, { url, filter: 'a=b' }), /filter must be/],
       [() => new Worker('invalid', () => {}, { url, filter: { a: [] } }), /at least one pattern/],
     ]) {
@@ -49,10 +54,11 @@ describe('TypedWorker', concurrently, () => {
     assert.match(await settings('delays'), /DEADLETTER,1000000,/)
   })
 
-  test('delays an old job of an unknown type by five minutes, and reports no failure', async t => {
+  test('without TYPES, delays an old job of an unknown type by five minutes, and reports no failure', async t => {
     const began = Date.now()
     await send('XADD', 'unknown', '1-0', 'type', 'newer', 'data', '1')
-    const worker = startWorker(t, 'unknown', [idle]).on('failed', assert.fail)
+    const url = await startProxy(t, server, [{ command: 'TYPES', reply: '-ERR syntax error' }])
+    const worker = startWorker(t, 'unknown', [idle], { url }).on('failed', assert.fail)
     assert.match((await once(worker, 'error'))[0].message, /^job 1-0 is returned to the queue: .* 'newer'$/)
     await worker.close()
     const { due } = await openQueue(t, 'unknown').job('1-0')
@@ -92,5 +98,112 @@ describe('TypedWorker', concurrently, () => {
     startWorker(t, 'keyless', [mail.handle(n => n + 1)], { rate: [100, 1000], perShard: true })
     assert.equal(await mail.result(queue, await mail.add(queue, 1)), 2)
     assert.match(await settings('keyless'), /RATE,100,1000/)
+  })
+})
+
+describe('delivery by type', concurrently, () => {
+  for (const [name, command] of [['stream', ['PING']], ['topic', ['XQ.TOPIC', 'topic', 'SHARDS', '2', 'KEY', 'key']]]) {
+    test(`leaves the jobs of other types waiting, on a ${name}`, async t => {
+      await send(...command)
+      const queue = openQueue(t, name)
+      const other = await new JobType('report').add(queue, 1)
+      const long = new JobType('x'.repeat(300))
+      const began = Date.now()
+      startWorker(t, name, [idle, long.handle(() => {})])
+
+      const id = await mail.add(queue, 1)
+      await mail.result(queue, id)
+      await long.result(queue, await long.add(queue, 1))
+      const { type, started, finished } = await queue.job(id)
+      assert.equal(type, 'mail')
+      assert.ok(started >= began && started <= finished)
+      assert.equal((await queue.job(other)).state, 'waiting')
+      assert.match(await settings(name), /deliveries,2,/)
+    })
+  }
+
+  test('is not requested for more than 1,024 types', async t => {
+    const queue = openQueue(t, 'many')
+    const handlers = Array.from({ length: 1024 }, (_, n) => new JobType(`type-${n}`).handle(() => {}))
+    startWorker(t, 'many', [...handlers, mail.handle(() => 'sent')])
+    assert.equal(await mail.result(queue, await mail.add(queue, 1)), 'sent')
+  })
+})
+
+test('a worker asks for its types again after each rejection, and reports none', { timeout: 60_000 }, async t => {
+  t.mock.property(limits, 'missingFor', 0)
+  const faults = [
+    '-ERR syntax error',
+    '-ERR XREADGROUP with TYPES requires Millrace 0.10.0 on all nodes',
+    '-ERR TYPES needs a work queue: set ACKWAIT',
+  ].map(reply => ({ command: 'TYPES', reply }))
+  const errors = []
+  startWorker(t, 'upgraded', [idle], { url: await startProxy(t, server, faults) }).on('error', error => errors.push(error))
+
+  await until(t, () => faults.length === 0)
+  const queue = openQueue(t, 'upgraded')
+  await mail.result(queue, await mail.add(queue, 1))
+  assert.deepEqual(errors, [])
+})
+
+describe('a fair queue', concurrently, () => {
+  test('serves its tenants in turn, and keeps its limit', async t => {
+    const queue = openQueue(t, 'fair')
+    for (const tenant of 'aaab') {
+      await mail.add(queue, 1, { tenant })
+    }
+    const served = []
+    startWorker(t, 'fair', [mail.handle((_, job) => void served.push(job.fields.tenant))], { fair: true, tenantLimit: 2, concurrency: 1 })
+
+    await until(t, () => served.length === 4)
+    assert.equal(served.join(''), 'abaa')
+    await startWorker(t, 'fair', [idle], { fair: true }).ready
+    assert.match(await settings('fair'), /FAIRBY,tenant,KEYLIMIT,2/)
+  })
+
+  for (const [name, first, second, message] of [
+    ['ordered', {}, { fair: true }, /has ORDERBY key, but this worker needs FAIRBY tenant/],
+    ['prioritized', { prioritized: true }, { fair: true }, /has PRIORITYBY priority, but this worker needs FAIRBY tenant/],
+    ['tenants', { fair: true, tenantLimit: 2 }, {}, /the queue is fair, so set the option fair/],
+  ]) {
+    test(`is converted only by the command in the error: ${name}`, async t => {
+      const worker = startWorker(t, name, [idle], first)
+      await worker.ready
+      await worker.close()
+
+      const error = await startWorker(t, name, [idle], second).ready.catch(error => error)
+      assert.match(error.message, message)
+      await send(...error.message.split('with: ')[1].split(' '))
+      await startWorker(t, name, [idle], second).ready
+    })
+  }
+
+  test('needs the KEY tenant on a topic', async t => {
+    await send('XQ.TOPIC', 'by-key', 'SHARDS', '2', 'KEY', 'key')
+    await assert.rejects(startWorker(t, 'by-key', [idle], { fair: true }).ready, /needs a topic with the KEY tenant/)
+
+    await send('XQ.TOPIC', 'by-tenant', 'SHARDS', '2', 'KEY', 'tenant')
+    const queue = openQueue(t, 'by-tenant')
+    await startWorker(t, 'by-tenant', [mail.handle((_, job) => job.fields.tenant)], { fair: true, tenantLimit: 1 }).ready
+    assert.equal(await mail.result(queue, await mail.add(queue, 1, { tenant: 'a' })), 'a')
+  })
+
+  test('passes the tenant of a job to its steps, unless their queue is not fair', async t => {
+    const [fair, ordered] = [openQueue(t, 'parents'), openQueue(t, 'children')]
+    const echoTenant = mail.handle((_, job) => job.fields.tenant ?? 'none')
+    const parent = new JobType('parent')
+    const addSteps = parent.handle(async () => {
+      const flows = [fair.workflow('own'), ordered.workflow('other')]
+      flows.forEach(flow => flow.step(mail, 1))
+      flows[0].step(mail, 1, { tenant: 'b' })
+      await Promise.all(flows.map(flow => flow.add()))
+    })
+    await startWorker(t, 'children', [echoTenant]).ready
+    await startWorker(t, 'parents', [echoTenant, addSteps], { fair: true }).ready
+
+    await parent.result(fair, await parent.add(fair, 1, { tenant: 'a' }))
+    assert.equal(await mail.result(fair, 'own/mail/0'), 'a')
+    assert.equal(await mail.result(fair, 'own/mail/1'), 'b')
+    assert.equal(await mail.result(ordered, 'other/mail/0'), 'none')
   })
 })

@@ -29,10 +29,12 @@ describe('the format', concurrently, () => {
     await addTypedJob(queue, 'mail', 'text', { id: 'a' })
     await addTypedJob(queue, 'mail', null, { key: 'k', unique: 'u v' })
     await addTypedJob(queue, 'mail', { n: [2n ** 64n] }, { priority: 0 })
+    await addTypedJob(queue, 'mail', 1, { tenant: 'a', unique: 'u' })
     assert.deepEqual(await stored('format'), [
       ['type', 'mail', 'data', '"text"'],
       ['type', 'mail', 'data', 'null', 'key', 'k', 'unique', 'mail u v'],
       ['type', 'mail', 'data', '{"n":[18446744073709551616]}', 'priority', '0'],
+      ['type', 'mail', 'data', '1', 'unique', 'mail u', 'tenant', 'a'],
     ])
   })
 
@@ -51,6 +53,9 @@ describe('the format', concurrently, () => {
       [{ priority: -1 }, /priority must be/],
       [{ priority: 1.5 }, /priority must be/],
       [{ key: 'k', priority: 0 }, /both key and priority/],
+      [{ tenant: '' }, /tenant must be/],
+      [{ tenant: 'a', key: 'k' }, /both tenant and key/],
+      [{ tenant: 'a', priority: 0 }, /both tenant and priority/],
       [{ unique: 'u', delay: 1 }, /unique cannot have a delay/],
       [{ uniqe: 'u' }, /has no option "uniqe"/],
     ]) {
@@ -77,6 +82,10 @@ describe('the format', concurrently, () => {
     })
   })
 
+  test('is parsed with its tenant', () => {
+    assert.equal(parse({ type: 'mail', data: '1', tenant: 'a' }).tenant, 'a')
+  })
+
   test('is required of a parsed job', () => {
     for (const fields of [
       { data: '1' },
@@ -100,6 +109,10 @@ describe('addTypedJob', concurrently, () => {
     ['key-topic-by-type', ['XQ.TOPIC $ SHARDS 2 KEY type'], { key: 'k' }, /has the KEY type/],
     ['priority-ordered', [GROUP, rules('ORDERBY key')], { priority: 1 }, /needs PRIORITYBY priority/],
     ['priority-fair', [GROUP, rules('FAIRBY priority')], { priority: 1 }, /but has FAIRBY priority/],
+    ['key-fair', [GROUP, rules('FAIRBY tenant')], { key: 'k' }, /needs ORDERBY key, but has FAIRBY tenant/],
+    ['tenant-ordered', [GROUP, rules('ORDERBY key')], { tenant: 'a' }, /needs FAIRBY tenant, but has ORDERBY key/],
+    ['tenant-unsorted', [GROUP, CONSUMER], { tenant: 'a' }, /but has no order/],
+    ['tenant-topic-by-key', ['XQ.TOPIC $ SHARDS 2 KEY key'], { tenant: 'a' }, /use a topic with the KEY tenant/],
     ['unique-topic', ['XQ.TOPIC $ SHARDS 2 KEY unique'], { unique: 'u' }, /sharded topic/],
     ['unique-other-field', ['XQ.SET $ MAXLEN 5 ACKED UNIQUEBY doc'], { unique: 'u' }, /has UNIQUEBY doc/],
     ['unique-compacted', ['XQ.SET $ COMPACTBY unique'], { unique: 'u' }, /has COMPACTBY unique/],
@@ -173,12 +186,12 @@ describe('addTypedJob', concurrently, () => {
     await typedResult(queue, await addTypedJob(queue, 'charge', 1, { id: 'order-7', delay: 1 }))
     await addTypedJob(queue, 'charge', 1, { id: 'order-7', delay: history })
     assert.equal((await queue.counts()).scheduled, 0)
-    await queue.add({ n: 1 }, { id: 'order-7', delay: history })
+    await queue.add({ type: 'charge', data: 1 }, { id: 'order-7', delay: history })
     assert.equal((await queue.counts()).scheduled, 0)
     await send('XCFGSET', 'repeated', 'IDMP-DURATION', '99') // ends the window
     await addTypedJob(queue, 'charge', 1, { id: 'order-7', delay: history })
     assert.equal((await queue.counts()).scheduled, 0)
-    await queue.add({ n: 1 }, { id: 'order-7', delay: history }) // add itself does not consult the history
+    await queue.add({ type: 'charge', data: 1 }, { id: 'order-7', delay: history }) // add itself does not consult the history
     assert.equal((await queue.counts()).scheduled, 1)
   })
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import concurrent.futures
+import contextvars
 import json
 import os
 import signal
@@ -31,6 +32,10 @@ class Unprintable(BaseException):
         return False
 
 
+def add_successor(job: millrace.Job) -> None:
+    own_queue.add({**job.fields, "n": "successor", "do": "ok"}, id=job.fields["n"], delay=0.001)
+
+
 def begin(job):
     """Runs the behaviors that end at once. Returns whether the job waits for its file."""
     say("START", job.id, job.attempt, job.fields.get("n", ""))
@@ -46,7 +51,10 @@ def begin(job):
     if do == "odd-error":
         raise SystemExit if job.attempt == 1 else Unprintable
     if do == "successor":
-        own_queue.add({**job.fields, "n": "successor", "do": "ok"}, id=job.fields["n"], delay=0.001)
+        add_successor(job)
+    if do == "detached-successor":
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(contextvars.Context().run, add_successor, job).result()
     if do == "progress":
         job.progress("half")
     return do in ("wait", "stubborn", "progress")
@@ -134,6 +142,7 @@ TYPES: dict[str, Any] = {
     "results/%": lambda type, job: millrace.JobType(type).results(job),
     "outcomes": outcomes,
     "echo": lambda data, _: data,
+    "tenant": lambda _, job: job.fields.get("tenant", ""),
     "increment": lambda n, _: n + 1,
     "countdown": countdown,
     "native": native,
@@ -189,8 +198,15 @@ def typed_worker(options: dict[str, Any], limits: dict[str, Any], shared: dict[s
     handlers = [millrace.JobType(name, **limits).handle(run) for name, run in (TYPES | {"step": step}).items()]
     strict = millrace.JobType("strict", **limits | {"max_attempts": 2}, timeout=seconds(options.get("timeoutMs")))
     assert shared.pop("group") == "workers"
-    prioritized = "priorityBy" in options
-    return millrace.TypedWorker(options["stream"], [*handlers, strict.handle(step)], **shared, prioritized=prioritized)
+    handlers.append(strict.handle(step))
+    return millrace.TypedWorker(
+        options["stream"],
+        [handler for handler in handlers if not options.get("types") or handler.type in options["types"]],
+        **shared,
+        prioritized="priorityBy" in options,
+        fair=options.get("fair", False),
+        tenant_limit=options.get("tenantLimit"),
+    )
 
 
 def new_worker(options: dict[str, Any], connected: dict[str, Any]) -> millrace.Worker | millrace.TypedWorker:
@@ -226,6 +242,7 @@ def new_worker(options: dict[str, Any], connected: dict[str, Any]) -> millrace.W
         priority_by=options.get("priorityBy"),
         fair_by=options.get("fairBy"),
         filter=filter and {"unset": {}}.get(filter, {"customer": filter}),
+        replace_filter=bool(filter and options.get("replaceFilter")),
     )
 
 
@@ -253,7 +270,9 @@ class InThreads:
 
 async def add_typed(queue: millrace.AsyncQueue | InThreads, request: dict[str, Any]) -> str:
     kind, data = millrace.JobType(request["type"]), json.loads(request["data"])
-    options = {name: request.get(name) for name in ("id", "key", "unique", "priority")}
+    options = {name: request.get(name) for name in ("id", "key", "unique", "priority", "tenant", "cron")}
+    options["every"] = seconds(request.get("everyMs"))
+    options["time_zone"] = request.get("timeZone")
     options["delay"] = seconds(request.get("delayMs"))
     if isinstance(queue, InThreads):
         return kind.add(queue.queue, data, **options)
@@ -265,6 +284,7 @@ async def add_workflow(queue: millrace.AsyncQueue | InThreads, request: dict[str
     added: list[millrace.Step] = []
     for step in request["steps"]:
         options = {"after": [added[i] for i in step.get("after", [])], "always": step.get("always", False)}
+        options["tenant"] = step.get("tenant")
         added.append(flow.step(millrace.JobType(step["type"]), json.loads(step["data"]), **options))
     if isinstance(flow, millrace.Workflow):
         flow.add()
@@ -273,10 +293,10 @@ async def add_workflow(queue: millrace.AsyncQueue | InThreads, request: dict[str
     return added[-1].id
 
 
-async def typed_result(queue: millrace.AsyncQueue | InThreads, id: str) -> object:
+async def typed_result(queue: millrace.AsyncQueue | InThreads, id: str, type: str | None) -> object:
     if isinstance(queue, InThreads):
-        return millrace.JobType("any").result(queue.queue, id)
-    return await millrace.JobType("any").result_async(queue, id)
+        return (millrace.JobType(type).result if type else millrace.typed_result)(queue.queue, id)
+    return await (millrace.JobType(type).result_async if type else millrace.typed_result_async)(queue, id)
 
 
 async def answer(queue, request, timeout):
@@ -294,7 +314,7 @@ async def answer(queue, request, timeout):
         case "typed-add":
             return await add_typed(queue, request)
         case "typed-result":
-            return json.dumps(await typed_result(queue, id))
+            return json.dumps(await typed_result(queue, id, request.get("type")))
         case "workflow":
             return await add_workflow(queue, request)
         case "abort":

@@ -63,7 +63,8 @@ class ErrorTest(Case):
         await self.queue.add({"n": 1})
         self.work(handle, max_attempts=1)
         (text,) = await self.dead_errors(1)
-        self.assertRegex(text, r"(?s)^ValueError: é+\n.* in handle\nCaused by: RecursionError.* in recurse$")
+        self.assertRegex(text, r"^ValueError: é+\nCaused by: RecursionError.*\n  File ")
+        self.assertRegex(text, r"(?s) in handle\nStack of cause 1:\n.* in recurse$")
         self.assertIn("RecursionError", "".join(self.log))
 
     async def test_odd_errors_fail_only_their_jobs(self):

@@ -34,10 +34,12 @@ class FormatTest(Case):
         await add_typed_job_async(self.queue, "mail", "text", id="a")
         await add_typed_job_async(self.queue, "mail", None, key="k", unique="u v")
         await add_typed_job_async(self.queue, "mail", {"n": [2**64]}, priority=0)
+        await add_typed_job_async(self.queue, "mail", 1, tenant="a")
         want = [
             {"type": "mail", "data": '"text"'},
             {"type": "mail", "data": "null", "key": "k", "unique": "mail u v"},
             {"type": "mail", "data": '{"n":[18446744073709551616]}', "priority": "0"},
+            {"type": "mail", "data": "1", "tenant": "a"},
         ]
         self.assertEqual(stored(self.name), want)
 
@@ -55,6 +57,9 @@ class FormatTest(Case):
             ({"priority": -1}, "priority must be"),
             ({"priority": True}, "priority must be"),
             ({"key": "k", "priority": 0}, "both key and priority"),
+            ({"tenant": ""}, "tenant must be"),
+            ({"tenant": "a", "key": "k"}, "both tenant and key"),
+            ({"tenant": "a", "priority": 0}, "both tenant and priority"),
             ({"unique": "u", "delay": 1}, "unique cannot have a delay"),
         ]:
             with self.assertRaisesRegex(ValueError, message):
@@ -69,8 +74,8 @@ class FormatTest(Case):
         self.assertEqual(stored(self.name)[0]["data"], '["APv/",{"at":"2030-01-02T00:00:00+00:00"},"YQ=="]')
 
     def test_job_is_parsed(self) -> None:
-        job = millrace.Job("1-0", {"type": "mail", "data": '"text"', "key": "k", "priority": "0"}, 1)
-        self.assertEqual(parse_typed_job(job), millrace.TypedJob("mail", "text", "k", 0))
+        job = millrace.Job("1-0", {"type": "mail", "data": '"text"', "key": "k", "priority": "0", "tenant": "a"}, 1)
+        self.assertEqual(parse_typed_job(job), millrace.TypedJob("mail", "text", "k", 0, "a"))
 
     def test_other_formats_fail_permanently(self) -> None:
         for fields in [
@@ -95,6 +100,10 @@ class AddTest(Case):
             (["XQ.TOPIC $ SHARDS 2 KEY type"], {"key": "k"}, "has the KEY type"),
             ([GROUP, RULES + "ORDERBY key"], {"priority": 1}, "needs PRIORITYBY priority"),
             ([GROUP, RULES + "FAIRBY priority"], {"priority": 1}, "but has FAIRBY priority"),
+            ([GROUP, RULES + "FAIRBY tenant"], {"key": "k"}, "needs ORDERBY key, but has FAIRBY tenant"),
+            ([GROUP, RULES + "ORDERBY key"], {"tenant": "a"}, "needs FAIRBY tenant, but has ORDERBY key"),
+            ([GROUP, CONSUMER], {"tenant": "a"}, "but has no order"),
+            (["XQ.TOPIC $ SHARDS 2 KEY key"], {"tenant": "a"}, "use a topic with the KEY tenant"),
             (["XQ.TOPIC $ SHARDS 2 KEY unique"], {"unique": "u"}, "sharded topic"),
             (["XQ.SET $ MAXLEN 5 ACKED UNIQUEBY doc"], {"unique": "u"}, "has UNIQUEBY doc"),
             (["XQ.SET $ COMPACTBY unique"], {"unique": "u"}, "has COMPACTBY unique"),
@@ -156,12 +165,12 @@ class AddTest(Case):
         await add_typed_job_async(self.queue, "charge", 1, id="order-7", delay=3600)
         add_typed_job(queue, "charge", 1, id="order-7", delay=3600)
         self.assertEqual(queue.counts().scheduled, 0)
-        queue.add({"n": 1}, id="order-7", delay=3600)
+        queue.add({"type": "charge", "data": 1}, id="order-7", delay=3600)
         self.assertEqual(queue.counts().scheduled, 0)
         db.execute_command("XCFGSET", self.name, "IDMP-DURATION", 99)  # ends the window
         add_typed_job(queue, "charge", 1, id="order-7", delay=3600)
         self.assertEqual(queue.counts().scheduled, 0)
-        queue.add({"n": 1}, id="order-7", delay=3600)  # add itself does not consult the history
+        queue.add({"type": "charge", "data": 1}, id="order-7", delay=3600)  # add does not consult the history
         self.assertEqual(queue.counts().scheduled, 1)
 
     async def test_delayed_job_with_an_id_is_added_on_a_server_without_dedup(self) -> None:

@@ -16,10 +16,10 @@ mail = JobType[Any, Any]("mail", max_attempts=3)
 idle = mail.handle(lambda data, job: None)
 
 
-class TypedWorkerTest(Case):
+class TypedCase(Case):
     async def start(self, *handlers: TypedHandler, name: str = "", **options: Any) -> TypedWorker:
         ready = asyncio.Event()
-        worker = TypedWorker(name or self.name, handlers, url=url, on_ready=ready.set, **options)
+        worker = TypedWorker(name or self.name, handlers, on_ready=ready.set, **{"url": url} | options)
         self.serve(worker)
         await asyncio.wait_for(ready.wait(), 60)
         return worker
@@ -30,6 +30,8 @@ class TypedWorkerTest(Case):
     async def run_one(self, data: object) -> object:
         return await mail.result_async(self.queue, await mail.add_async(self.queue, data), timeout=60)
 
+
+class TypedWorkerTest(TypedCase):
     def test_invalid_arguments_are_rejected_at_once(self) -> None:
         for create, message in [
             (lambda: JobType("a b"), "the type must be"),
@@ -38,6 +40,9 @@ class TypedWorkerTest(Case):
             (lambda: TypedWorker("invalid", [], url=url), "the handlers must be"),
             (lambda: TypedWorker("invalid", [print], url=url), "the handlers must be"),
             (lambda: TypedWorker("invalid", [idle, idle], url=url), "two handlers"),
+            (lambda: TypedWorker("invalid", [idle], url=url, fair=True, prioritized=True), "both prioritized and fair"),
+            (lambda: TypedWorker("invalid", [idle], url=url, tenant_limit=1), "fair must be True along with"),
+            (lambda: TypedWorker("invalid", [idle], url=url, fair=True, tenant_limit=0), "tenant_limit must be"),
             (lambda: millrace.Worker("invalid", print, url=url, filter="a=b"), "filter must be"),
             (lambda: millrace.Worker("invalid", print, url=url, filter={"a": []}), "at least one pattern"),
         ]:
@@ -60,10 +65,11 @@ class TypedWorkerTest(Case):
         self.assertGreaterEqual(postponed.due, began + 24 * HOUR)
         self.assertIn("DEADLETTER 1000000", self.settings())
 
-    async def test_old_job_of_an_unknown_type_waits_for_five_minutes(self) -> None:
+    async def test_old_job_of_an_unknown_type_waits_for_five_minutes_without_types(self) -> None:
         began = time.time() - 0.001
         db.xadd(self.name, {"type": "newer", "data": "1"}, id="1-0")
-        await self.start(idle)
+        proxy = self.proxy(on_request=lambda request: request.replace(b"TYPES", b"NONE_"))
+        await self.start(idle, url=proxy.url)
         await until(lambda: "held 1" in self.settings())
         self.assertTrue(began + 300 <= (await self.queue.job("1-0")).due <= time.time() + 300)
 
@@ -113,3 +119,105 @@ class TypedWorkerTest(Case):
         await self.start(mail.handle(lambda n, _: n + 1), rate=(100, 1), per_shard=True)
         self.assertEqual(await self.run_one(1), 2)
         self.assertIn("RATE 100 1000", self.settings())
+
+
+class DeliveryByTypeTest(TypedCase):
+    async def test_jobs_of_other_types_keep_waiting(self) -> None:
+        db.execute_command("XQ.TOPIC", "typed-topic", "SHARDS", 2, "KEY", "key")
+        for name in "typed-stream", "typed-topic":
+            with self.subTest(name):
+                queue = self.open(name)
+                other = await JobType[int, None]("report").add_async(queue, 1)
+                began = time.time() - 0.001
+                await self.start(idle, name=name)
+
+                id = await mail.add_async(queue, 1)
+                await mail.result_async(queue, id, timeout=60)
+                job = await queue.job(id)
+                self.assertEqual(job.type, "mail")
+                self.assertTrue(began <= job.started <= job.finished)
+                self.assertEqual((await queue.job(other)).state, "waiting")
+                self.assertIn("deliveries 1,", self.settings(name))
+
+    async def test_worker_with_more_than_1024_types_reads_all_jobs(self) -> None:
+        handlers = [JobType[int, None](f"type-{n}").handle(lambda *_: None) for n in range(1024)]
+        await self.start(*handlers, mail.handle(lambda *_: "sent"))
+        self.assertEqual(await self.run_one(1), "sent")
+
+    async def test_worker_asks_again_after_each_rejection_and_reports_none(self) -> None:
+        rejections = [
+            b"-ERR syntax error\r\n",
+            b"-ERR XREADGROUP with TYPES requires Millrace 0.10.0 on all nodes\r\n",
+            b"-ERR TYPES needs a work queue: set ACKWAIT\r\n",
+        ]
+        proxy = self.proxy(
+            on_request=lambda request: request.replace(b"TYPES", b"NONE_") if rejections else request,
+            on_reply=lambda reply: rejections.pop() if reply.startswith(b"-ERR syntax") else reply,
+        )
+        self.patch("_feature.MISSING_FOR", 0)
+        await self.start(idle, url=proxy.url)
+
+        await until(lambda: not rejections)
+        await self.run_one(1)
+        self.assertEqual(self.log, [])
+
+
+echo_tenant = mail.handle(lambda _, job: job.fields.get("tenant"))
+
+
+class FairQueueTest(TypedCase):
+    async def test_tenants_are_served_in_turn_and_the_limit_stays(self) -> None:
+        served: list[str] = []
+        for tenant in "aaab":
+            await mail.add_async(self.queue, 1, tenant=tenant)
+        record = mail.handle(lambda _, job: served.append(job.fields["tenant"]))
+        await self.start(record, fair=True, tenant_limit=2, concurrency=1)
+
+        await until(lambda: len(served) == 4)
+        self.assertEqual("".join(served), "abaa")
+        await self.start(idle, fair=True)
+        self.assertIn("FAIRBY tenant KEYLIMIT 2", self.settings())
+
+    async def test_group_is_converted_only_by_the_command_in_the_error(self) -> None:
+        cases: list[tuple[dict[str, Any], dict[str, Any], str]] = [
+            ({}, {"fair": True}, "has ORDERBY key, but this worker needs FAIRBY tenant"),
+            ({"prioritized": True}, {"fair": True}, "has PRIORITYBY priority, but this worker needs FAIRBY tenant"),
+            ({"fair": True, "tenant_limit": 2}, {}, "the queue is fair, so set the option fair"),
+        ]
+        for n, (first, second, message) in enumerate(cases):
+            with self.subTest(message):
+                name = f"{self.name}{n}"
+                await (await self.start(idle, name=name, **first)).close()
+
+                with self.assertRaisesRegex(ValueError, message) as raised:
+                    await asyncio.wait_for(TypedWorker(name, [idle], url=url, **second).serve(), 60)
+                db.execute_command(*str(raised.exception).partition("with: ")[2].split())
+                await self.start(idle, name=name, **second)
+
+    async def test_topic_needs_the_key_tenant(self) -> None:
+        db.execute_command("XQ.TOPIC", "fair-by-key", "SHARDS", 2, "KEY", "key")
+        with self.assertRaisesRegex(ValueError, "needs a topic with the KEY tenant"):
+            await asyncio.wait_for(TypedWorker("fair-by-key", [idle], url=url, fair=True).serve(), 60)
+
+        db.execute_command("XQ.TOPIC", self.name, "SHARDS", 2, "KEY", "tenant")
+        await self.start(echo_tenant, fair=True, tenant_limit=1)
+        self.assertEqual(await self.result(await mail.add_async(self.queue, 1, tenant="a")), '"a"')
+
+    async def test_steps_inherit_the_tenant_unless_their_queue_is_not_fair(self) -> None:
+        async def add_steps(*_: object) -> None:
+            own, other = self.queue.workflow("own"), ordered.workflow("other")
+            own.step(mail, 1)
+            own.step(mail, 1, tenant="b")
+            other.step(mail, 1)
+            await own.add()
+            await other.add()
+
+        parent = JobType[int, None]("parent")
+        ordered = self.open("ordered-children")
+        await self.start(echo_tenant, name=ordered.name)
+        await self.start(echo_tenant, parent.handle(add_steps), fair=True)
+
+        await self.result(await parent.add_async(self.queue, 1, tenant="a"))
+        self.assertEqual(await self.result("own/mail/0"), '"a"')
+        self.assertEqual(await self.result("own/mail/1"), '"b"')
+        self.assertIsNone(await ordered.result("other/mail/0", timeout=60))

@@ -14,6 +14,7 @@ from ._handler import GRACE, Runner
 from ._isolation import Isolation
 from ._lanes import Lanes
 from ._leases import Lease, Leases
+from ._policy import returning
 from ._progress import Progress
 from ._results import Results, is_outage
 
@@ -160,8 +161,15 @@ class Consumer:
                 await self._group.release_except(self._leases.held.keys() - {job.id for job in jobs})
             else:
                 leases = [self._leases.hold(job) for job in jobs]
+        await self._mark_foreign(leases)
         await self._isolation.dispatch(leases)
         return True
+
+    async def _mark_foreign(self, leases: list[Lease]) -> None:
+        foreign = set(await self._group.foreign_jobs([lease.job for lease in leases]))
+        for lease in leases:
+            if lease.job in foreign:
+                lease.policy = returning(lease.job, "it does not match the filter of this worker")
 
     async def _wait_for_slot(self, slots: int) -> None:
         self._lanes.slot_freed.clear()

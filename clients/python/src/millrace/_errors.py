@@ -26,7 +26,8 @@ _CODES = {
     "ReadOnlyError": "READONLY",
 }
 
-_UNSUPPORTED = re.compile(r"^syntax error|requires Millrace|is not available yet|becomes available")
+# The error of SAMETYPE quotes a name, which can have any text.
+_UNSUPPORTED = re.compile(r"^syntax error|^(?!the name ).*(requires Millrace|is not available yet|becomes available)")
 
 # OpenSSL's reasons for a rejected certificate or handshake. Others, such as an early EOF, are outages.
 _TLS_REJECTION = re.compile(r"\[(SSL|X509).*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE|_VERSION|KEY_VALUES|PEM lib)")

@@ -8,7 +8,7 @@ import traceback
 from dataclasses import dataclass
 
 from ._job import Job, RetryAfter
-from ._policy import AttemptsUsedUp, Policy, UnknownType
+from ._policy import AttemptsUsedUp, ForeignJob, Policy
 
 MAX_TEXT_BYTES = 4096
 MAX_SUMMARY_BYTES = 1000
@@ -43,7 +43,7 @@ def failure_of(error: BaseException, job: Job, policy: Policy, group_limit: int)
 
 
 def log_failure(job: Job, policy: Policy, error: BaseException) -> None:
-    if isinstance(error, UnknownType):
+    if isinstance(error, ForeignJob):
         log.warning("job %s is returned to the queue: %s", job.id, error)
     elif not isinstance(error, RetryAfter):
         with contextlib.suppress(Exception):  # from a hook of the error, such as __getattr__
@@ -70,13 +70,23 @@ def summarize(error: BaseException) -> str:
 
 
 def describe(error: BaseException) -> str:
-    """Returns the error and its causes, each with the innermost frames that fit after all messages."""
+    """Returns the message, the causes, and then the innermost frames of each that fit.
+
+    The server keeps only the start of the errors of earlier attempts.
+    """
     causes = _chain(error)[1:]
     del causes[MAX_CAUSES // 2 : -MAX_CAUSES // 2]
-    messages = [summarize(error)]
-    messages += (_head(f"\nCaused by: {summarize(cause)}", MAX_CAUSES_BYTES // len(causes)) for cause in causes)
-    space = (MAX_TEXT_BYTES - len("".join(messages).encode())) // len(messages)
-    return "".join(message + _stack(link, space) for message, link in zip(messages, [error, *causes], strict=True))
+    text = summarize(error)
+    for cause in causes:
+        text += _head(f"\nCaused by: {summarize(cause)}", MAX_CAUSES_BYTES // len(causes))
+
+    share = (MAX_TEXT_BYTES - len(text.encode())) // (len(causes) + 1)
+    text += _stack(error, share)
+    for number, cause in enumerate(causes, 1):
+        heading = f"\nStack of cause {number}:"
+        if frames := _stack(cause, share - len(heading)):
+            text += heading + frames
+    return text
 
 
 def _chain(error: BaseException) -> list[BaseException]:

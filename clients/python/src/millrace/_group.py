@@ -1,6 +1,7 @@
 """The commands of one consumer in a consumer group."""
 
 import asyncio
+import contextlib
 import logging
 import os
 import random
@@ -12,7 +13,9 @@ from collections.abc import Container, Sequence
 import redis
 
 from ._address import Address
-from ._errors import code, is_missing, is_transient, name_key
+from ._errors import code, is_missing, is_transient, is_unsupported, name_key
+from ._feature import Feature
+from ._filter import describe_filter
 from ._group_info import GroupInfo, parse_group_info
 from ._job import Job, check_name, decode
 from ._link import Link
@@ -30,6 +33,10 @@ PENDING_PAGE = 1000
 MISSING_GROUP = "millrace-settings-check"  # the server checks permissions and settings before it reports NOGROUP
 
 _UNREPORTED = (b"timed out: not acknowledged", b"abandoned:")  # the errors of attempts whose worker has reported none
+
+
+def _rejects_types(error: BaseException) -> bool:
+    return is_unsupported(error) or str(error).startswith("TYPES needs a work queue")
 
 
 class Group:
@@ -53,6 +60,8 @@ class Group:
         self._rechecks_limit = False
         self._key_field = "key"  # on a topic, its KEY
         self._has_priorities = False
+        self._has_other_filter = False  # another client has replaced the filter that this worker has named
+        self._types = Feature(_rejects_types)
         self.ack_wait = 0.0
         self.max_attempts = 0
         self.has_history = False
@@ -150,6 +159,8 @@ class Group:
         is_queue = b"ACKWAIT" in info.settings
         if not is_queue and info.used and "ack_wait" not in self._settings.named:
             raise ValueError(f"{group} is not a work queue: pass ack_wait")
+        self._check_filter(info)
+
         defaults: dict[str, object] = {}
         if not is_queue:
             defaults["ack_wait"] = DEFAULT_ACK_WAIT_MS / 1000
@@ -157,6 +168,51 @@ class Group:
         if self._typed:
             defaults |= self._typed.settings_for(info)
         return self._settings.options(defaults, self._dead_letter_of(info))
+
+    def _check_filter(self, info: GroupInfo) -> None:
+        """A new filter would make the group skip the jobs of its other workers, and retention would delete them."""
+        own = self._settings.filter
+        is_in_use = info.used or info.consumers > 0
+        if not is_in_use or own is None or own.terms == info.filter or self._settings.replaces_filter:
+            return
+        raise ValueError(
+            f"group {self._name!r} of {self._stream!r} is in use with {describe_filter(info.filter)}, but this worker "
+            f"has {describe_filter(own.terms)}; give it a group of its own with the option group, or set "
+            "replace_filter to change the filter for all workers, after which the group skips the jobs that do not "
+            "match"
+        )
+
+    def _follow_filter(self, info: GroupInfo) -> None:
+        own = self._settings.filter
+        if own is None:
+            return
+
+        differs = own.terms != info.filter
+        if differs and not self._has_other_filter:
+            log.warning(
+                "group %r of %r now has %s, but this worker has %s, and returns other jobs; "
+                "give each filter a group of its own",
+                self._name,
+                self._stream,
+                describe_filter(info.filter),
+                describe_filter(own.terms),
+            )
+        self._has_other_filter = differs
+
+    async def foreign_jobs(self, jobs: list[Job]) -> list[Job]:
+        """Returns the jobs that the group has delivered only because it has another filter than the worker.
+
+        A job that fails the worker's filter can also have been pending before the group got that filter. Only the
+        group's current settings show which.
+        """
+        own = self._settings.filter
+        unmatched = [] if own is None else [job for job in jobs if not own.matches(job)]
+        if unmatched and not self._has_other_filter:
+            with contextlib.suppress(redis.RedisError):
+                await self.load_rules()
+                if not self._has_other_filter:
+                    return []
+        return unmatched
 
     def _dead_letter_of(self, info: GroupInfo) -> str:
         return decode(info.settings[b"DEADLETTER"][1]) if b"DEADLETTER" in info.settings else self._dead_letter
@@ -172,6 +228,7 @@ class Group:
         self._has_priorities = settings.get(b"PRIORITYBY", [b""])[0] == b"priority"
         self.max_attempts = info.number(b"DEADLETTER")
         self.has_history = b"HISTORY" in settings
+        self._follow_filter(info)
         if self._rechecks_limit:
             await self._raise_limit(info)
             self._rechecks_limit = False
@@ -199,12 +256,18 @@ class Group:
         return f'{group} would ignore the {name} of job {job.id}: set the option {option} to "{value}"'
 
     async def read(self, count: int) -> list[Job]:
+        types = self._typed.read_option if self._typed else []
+        if not types:
+            return await self._receive(count, [])
+        return await self._types.use(lambda: self._receive(count, types), lambda: self._receive(count, []))
+
+    async def _receive(self, count: int, types: Command) -> list[Job]:
         # In a work queue, CLAIM only adds the delivery counts to the reply.
         # The longest-blocked reader gets a job. With a fixed timeout, that can always be a worker that must return it.
         block = BLOCK_MS - _random.randrange(BLOCK_MS // 2)
         options: Command = ["COUNT", count, "MAXSIZE", MAX_READ_BYTES, "BLOCK", block, "CLAIM", DEFAULT_ACK_WAIT_MS]
         reply = await self._reads.call(
-            ["XREADGROUP", "GROUP", self._name, self._consumer, *options, "STREAMS", self._stream, ">"]
+            ["XREADGROUP", "GROUP", self._name, self._consumer, *options, *types, "STREAMS", self._stream, ">"]
         )
         return [
             Job(decode(id), pairs([decode(word) for word in words]), deliveries + 1)

@@ -16,12 +16,15 @@ class GroupInfo:
 
     exists: bool
     settings: Stored
+    filter: frozenset[tuple[str, str]]
+    """The field and the pattern of each FILTER."""
     used: bool
     """The group has delivered a job."""
     consumers: int
     owns_stream: bool
     """The stream has no entry that the group will not deliver, and the reply has no other group."""
     stream_settings: Stored
+    is_topic: bool
     key_field: str
     """The field that can order keys: on a topic its KEY, which can be empty, and otherwise key."""
 
@@ -35,12 +38,16 @@ def parse_group_info(reply: list[Any], name: str) -> GroupInfo:
     stream = pairs(reply)
     groups = [pairs(group) for group in stream.get(b"groups", [])]
     group = next((group for group in groups if decode(group[b"name"]) == name), {})
+    settings = parse_settings(group.get(b"settings", []))
+    is_topic = bool(stream.get(b"shards"))
     return GroupInfo(
         exists=bool(group),
-        settings=dict(parse_settings(group.get(b"settings", []))),
+        settings=dict(settings),
+        filter=frozenset((decode(words[0]), decode(words[1])) for name, words in settings if name == b"FILTER"),
         used=bool(group.get(b"deliveries") or group.get(b"pending")),
         consumers=group.get(b"consumers", 0),
         owns_stream=len(groups) == 1 and group.get(b"lag") == stream[b"length"],
         stream_settings=dict(parse_settings(stream.get(b"settings", []))),
-        key_field=decode(stream[b"key"]) if stream.get(b"shards") else "key",
+        is_topic=is_topic,
+        key_field=decode(stream[b"key"]) if is_topic else "key",
     )

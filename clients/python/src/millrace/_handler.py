@@ -15,7 +15,7 @@ from ._connection import resolve
 from ._failure import Failure, HandlerTimeout, drop_frames, failure_of, log_failure
 from ._job import Job
 from ._policy import Policy
-from ._running import running
+from ._running import RunningJob, current, running
 from ._telemetry import Operation, Telemetry
 
 GRACE = 5.0  # for cancelled handlers to end, and for their results to be stored
@@ -38,6 +38,7 @@ class Outcome:
 @dataclass(slots=True, eq=False)
 class _Call:
     job: Job
+    running: RunningJob
     policy: Policy
     group_limit: int
     outcome: asyncio.Future[Outcome]
@@ -54,7 +55,11 @@ class _Call:
 class Runner:
     """Uses daemon threads: those of concurrent.futures would keep a process with a stuck handler from exiting."""
 
-    def __init__(self, policy_of: Callable[[Job], Policy], telemetry: Telemetry | None) -> None:
+    def __init__(
+        self, stream: str, group: str, policy_of: Callable[[Job], Policy], telemetry: Telemetry | None
+    ) -> None:
+        self._stream = stream
+        self._group = group
         self.policy_of = policy_of
         self._telemetry = telemetry
         self._queue: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
@@ -71,8 +76,11 @@ class Runner:
         """group_limit is that of DEADLETTER, or 0."""
         loop = asyncio.get_running_loop()
         operation = self._telemetry.process(job, policy.type) if self._telemetry else None
-        call = _Call(job, policy, group_limit, loop.create_future(), operation, contextvars.copy_context())
+        running_job = RunningJob(self._stream, self._group, job.id, job.fields.get("tenant") or None)
+        call = _Call(job, running_job, policy, group_limit, loop.create_future(), operation, contextvars.copy_context())
         self._calls[job] = call
+        running.add(running_job)
+
         if policy.timeout is not None:
             call.timer = loop.call_later(policy.timeout, self._time_out, call)
         if policy.is_async:
@@ -92,6 +100,7 @@ class Runner:
 
     def close(self) -> None:
         for call in self._calls.values():
+            running.discard(call.running)
             if call.timer:
                 call.timer.cancel()
         for _ in range(self._threads):
@@ -105,7 +114,7 @@ class Runner:
         assert call.task is not None
         if call.job.cancelled.is_set():
             call.task.cancel()
-        running.set(call.job.id)
+        current.set(call.running)
         if call.operation:
             call.operation.activate()
         try:
@@ -136,7 +145,7 @@ class Runner:
             del call  # an idle thread must not keep its last job
 
     def _run_plain(self, call: _Call) -> None:
-        running.set(call.job.id)
+        current.set(call.running)
         if call.operation:
             call.operation.activate()
         try:
@@ -181,6 +190,7 @@ class Runner:
 
     def _end(self, call: _Call) -> None:
         del self._calls[call.job]
+        running.discard(call.running)
         if call.timer:
             call.timer.cancel()
         if call.abandoned:

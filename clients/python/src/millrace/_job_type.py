@@ -9,7 +9,7 @@ from typing import Generic, TypeVar
 from ._dependencies import Dependency, dependencies_of, results_of
 from ._job import MAX_DELAY_MS, Duration, Job, check, check_count, check_timeout
 from ._policy import Policy
-from ._queue import AsyncQueue, Queue
+from ._queue import AsyncQueue, Queue, of_type
 from ._sender import DEFAULT_TIMEOUT
 from ._settings import check_backoff
 from ._typed import add_typed_job, add_typed_job_async, decode_data, typed_result, typed_result_async
@@ -72,6 +72,7 @@ class JobType(StepType[Data], Generic[Data, Result]):
         key: str | None = None,
         unique: str | None = None,
         priority: int | None = None,
+        tenant: str | None = None,
         id: str | None = None,
         delay: Duration | None = None,
         every: Duration | None = None,
@@ -81,7 +82,7 @@ class JobType(StepType[Data], Generic[Data, Result]):
     ) -> str:
         """Adds a job, like add_typed_job."""
         return add_typed_job(
-            queue, self.name, data, key=key, unique=unique, priority=priority,
+            queue, self.name, data, key=key, unique=unique, priority=priority, tenant=tenant,
             id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout,
         )  # fmt: skip
 
@@ -93,6 +94,7 @@ class JobType(StepType[Data], Generic[Data, Result]):
         key: str | None = None,
         unique: str | None = None,
         priority: int | None = None,
+        tenant: str | None = None,
         id: str | None = None,
         delay: Duration | None = None,
         every: Duration | None = None,
@@ -102,18 +104,20 @@ class JobType(StepType[Data], Generic[Data, Result]):
     ) -> str:
         """See add."""
         return await add_typed_job_async(
-            queue, self.name, data, key=key, unique=unique, priority=priority,
+            queue, self.name, data, key=key, unique=unique, priority=priority, tenant=tenant,
             id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout,
         )  # fmt: skip
 
     def result(self, queue: Queue, id: str, *, timeout: Duration | None = None) -> Result:
-        """Waits for the result of a job, like typed_result."""
-        result: Result = typed_result(queue, id, timeout=timeout)
+        """Waits for the result of a job, like typed_result. Raises PermanentError if the job has another type."""
+        with of_type(self.name):
+            result: Result = typed_result(queue, id, timeout=timeout)
         return result
 
     async def result_async(self, queue: AsyncQueue, id: str, *, timeout: Duration | None = None) -> Result:
         """See result."""
-        result: Result = await typed_result_async(queue, id, timeout=timeout)
+        with of_type(self.name):
+            result: Result = await typed_result_async(queue, id, timeout=timeout)
         return result
 
     def results(self, job: Job) -> list[Result]:

@@ -2,14 +2,21 @@
 
 import math
 import random
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import NoReturn
 
 from ._job import Job, PermanentError, RetryAfter
 
+# The delay of a foreign job grows with its age, so that a backlog which no worker can run keeps none busy.
+# It is random, because jobs that come due together exceed the free slots of the right worker, and are returned again.
+FIRST_FOREIGN_DELAY = 2.0
+MAX_FOREIGN_DELAY = 300.0
 
-class UnknownType(RetryAfter):
-    """Returns a job to its group without using an attempt, because the worker does not know its type."""
+
+class ForeignJob(RetryAfter):
+    """Returns a job to its group without using an attempt, because it is meant for another worker."""
 
 
 class AttemptsUsedUp(Exception):
@@ -40,7 +47,7 @@ class Policy:
 
     def nack(self, error: BaseException, attempt: int, group_limit: int) -> tuple[str, int | None]:
         """Returns the mode and the delay of XQ.NACK for a failed attempt."""
-        if isinstance(error, UnknownType):
+        if isinstance(error, ForeignJob):
             return "SILENT", error.delay_ms
         if isinstance(error, PermanentError | AttemptsUsedUp):
             return "FATAL", None
@@ -57,3 +64,19 @@ class Policy:
             return None
         first, longest = self.backoff_ms
         return math.ceil(min(first << min(attempt - 1, 32), longest) * random.uniform(0.75, 1))
+
+
+def rejecting(error: Exception, type: str | None = None) -> Policy:
+    """Returns the policy that ends an attempt with an error, and calls no handler."""
+
+    async def reject(_: Job) -> NoReturn:
+        raise error
+
+    return Policy(reject, is_async=True, type=type, max_attempts=0)
+
+
+def returning(job: Job, reason: str) -> Policy:
+    """Returns the policy for a job that is meant for another worker."""
+    age = time.time() - int(job.id.partition("-")[0]) / 1000
+    delay = min(max(age / 4, FIRST_FOREIGN_DELAY) * random.uniform(0.1, 1), MAX_FOREIGN_DELAY)
+    return rejecting(ForeignJob(delay, reason))

@@ -16,6 +16,7 @@ from ._settings import SORTS, parse_settings
 CACHED_FOR = 2.0
 INFO_TIMEOUT = 2.0  # on a topic, XQ.INFO waits for every shard, but XADD needs only one
 
+_FAIR = "FAIRBY tenant"
 _INDEXES = {b"UNIQUEBY", b"COMPACTBY"}
 _RESERVED = {"type", "data", "unique", "priority"}  # these fields of a typed job cannot hold its key
 
@@ -49,13 +50,23 @@ class Preflight:
         info = await self._cached_info(deadline)
         name = decode(info[b"key"]) if info.get(b"shards") else "key"
         if name == "" or name in _RESERVED:
-            layout = f"has the KEY {name}" if name else "has no KEY"
-            raise self._unsupported("key", f"the topic {layout}; use a topic with the KEY key")
+            raise self._wrong_topic_key("key", name)
         self._check_sort(info, "key", f"ORDERBY {name}")
         return name
 
     async def check_priority(self, deadline: float) -> None:
         self._check_sort(await self._cached_info(deadline), "priority", "PRIORITYBY priority")
+
+    async def check_tenant(self, deadline: float) -> None:
+        info = await self._cached_info(deadline)
+        if info.get(b"shards") and info[b"key"] != b"tenant":
+            raise self._wrong_topic_key("tenant", decode(info[b"key"]))
+        self._check_sort(info, "tenant", _FAIR)
+
+    async def is_fair(self, deadline: float) -> bool:
+        """Reports whether the group is known to serve tenants in turn."""
+        group = self._own_group(await self._cached_info(deadline))
+        return group is not None and _find_setting(group, SORTS) == _FAIR
 
     async def ensure_unique(self, deadline: float) -> None:
         if time.monotonic() < self._unique_expires:
@@ -72,9 +83,16 @@ class Preflight:
             raise self._unsupported("unique", f"the stream has {index}, and can have only one index")
         self._unique_expires = time.monotonic() + CACHED_FOR
 
+    def _own_group(self, info: _Info) -> _Info | None:
+        return next((group for group in _groups(info) if decode(group[b"name"]) == self._group), None)
+
+    def _wrong_topic_key(self, option: str, name: str) -> ValueError:
+        layout = f"has the KEY {name}" if name else "has no KEY"
+        return self._unsupported(option, f"the topic {layout}; use a topic with the KEY {option}")
+
     def _check_sort(self, info: _Info, option: str, needed: str) -> None:
         """A group without consumers may be about to get its settings from the first worker."""
-        group = next((group for group in _groups(info) if decode(group[b"name"]) == self._group), None)
+        group = self._own_group(info)
         if group is None:
             return
         sort = _find_setting(group, SORTS)

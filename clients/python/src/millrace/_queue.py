@@ -1,5 +1,6 @@
 """Producers."""
 
+import dataclasses
 import math
 import os
 import time
@@ -8,18 +9,19 @@ from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Iterat
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 import redis
 
 from ._address import DEFAULT_URL, Address, Sentinel
 from ._bulk import Bulk, Fields
 from ._errors import is_unsupported
+from ._feature import Feature
 from ._job import Duration, check, check_name, check_timeout, decode, delay_milliseconds, encode_fields, milliseconds
 from ._link import BlockingLink, Link, run_blocking
 from ._preflight import Preflight
 from ._resp import Command
-from ._running import running_job
+from ._running import current_job_id, current_tenant, other_running_jobs
 from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeError
 from ._slots import UNLIMITED
 from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
@@ -27,22 +29,43 @@ from ._telemetry import load_telemetry, sending, with_trace
 from ._transaction import transact
 from ._workflow import AsyncWorkflow, NewStep, Workflow
 
-LACKS_DEDUP_FOR = 60.0  # seconds for which a server that has rejected DEDUP is assumed to lack it
+T = TypeVar("T")
 
 _job_type: ContextVar[str | None] = ContextVar("job_type", default=None)
 
 
 @contextmanager
-def adding_typed(type: str) -> Iterator[None]:
-    """Marks an add as that of a typed job. Its ID, if it is delayed, names no other job while the server knows it.
+def of_type(type: str) -> Iterator[None]:
+    """Marks a call of add or result as that for a typed job.
 
-    It is not a keyword of add: add_typed_job calls the add of a subclass, which would reject one.
+    It is not a keyword: the functions for typed jobs call the methods of a subclass, which would reject one.
     """
     token = _job_type.set(type)
     try:
         yield
     finally:
         _job_type.reset(token)
+
+
+@dataclasses.dataclass(slots=True, kw_only=True)
+class _NewJob:
+    """A job that does not recur."""
+
+    name: str
+    is_named: bool
+    """The name is the program's ID, and not a random one."""
+    type: str | None
+    """Only a typed job has one."""
+    entry: Command
+    due: float
+    deadline: float
+
+
+def _inheriting(step: NewStep, tenant: str) -> NewStep:
+    """Gives a step the tenant of the handler's job, unless it has a tenant or another order of its own."""
+    if step.fields.keys().isdisjoint({"key", "priority", "tenant"}):
+        return dataclasses.replace(step, fields=step.fields | {"tenant": tenant})
+    return step
 
 
 def _recurrence(
@@ -101,7 +124,8 @@ class AsyncQueue:
         self._producer = uuid.uuid4().hex
         self._adds_begun = 0
         self._adds_ended = 0
-        self._lacks_dedup_until = -math.inf
+        self._dedup = Feature()  # level 9
+        self._same_type = Feature()  # level 10
 
     async def add(
         self,
@@ -119,22 +143,23 @@ class AsyncQueue:
         words = encode_fields(fields)
         name = os.urandom(16).hex() if id is None else check_name("id", id)
         if recurrence := _recurrence(id, delay, every, cron, time_zone):
-            await self._write(["XQ.SCHEDULE", self.name, name, *recurrence, "*", *words], deadline)
+            await self._add_recurring(name, [*recurrence, "*", *words], deadline)
             return name
+
         delay_ms = 0 if delay is None else delay_milliseconds(delay)
         with sending(self._telemetry, 1, _job_type.get()) as trace:
-            entry: Command = ["*", *with_trace(words, trace)]
-            due = time.monotonic() + delay_ms / 1000
-            if id is not None and delay is not None and await self._add_deduplicated(name, due, entry, deadline):
-                return name
-            if delay_ms:
-                await self._add_delayed(name, id is None or bool(_job_type.get()), due, entry, deadline)
-                return name
-            # Forked processes must not displace each other's IDs.
-            producer = f"{self._producer}-{os.getpid()}" if id is None else SHARED_PRODUCER
-            command: Command = ["XADD", self.name, "IDMP", producer, name, *entry]
-            with self._adding() as count_ids:
-                return decode(await self._sender.add(partial(self._link.call, command), deadline, count_ids))
+            job = _NewJob(
+                name=name,
+                is_named=id is not None,
+                type=_job_type.get(),
+                entry=["*", *with_trace(words, trace)],
+                due=time.monotonic() + delay_ms / 1000,
+                deadline=deadline,
+            )
+            without_dedup = partial(self._add_delayed if delay_ms else self._add_now, job)
+            if id is None or delay is None:
+                return await without_dedup()
+            return await self._dedup.use(partial(self._add_deduplicated, job), without_dedup)
 
     async def add_many(
         self,
@@ -149,7 +174,7 @@ class AsyncQueue:
 
     def workflow(self, id: str | None = None) -> AsyncWorkflow:
         """See Queue.workflow."""
-        return AsyncWorkflow(id, self._add_steps)
+        return AsyncWorkflow(id, partial(self._add_steps, current_tenant()))
 
     async def job(self, id: str) -> JobStatus:
         """See Queue.job."""
@@ -158,7 +183,7 @@ class AsyncQueue:
     async def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
         """See Queue.result."""
         deadline = math.inf if timeout is None else time.monotonic() + check_timeout(timeout)
-        return await self._statuses.result(check_name("id", id), deadline)
+        return await self._statuses.result(check_name("id", id), deadline, _job_type.get())
 
     async def counts(self) -> Counts:
         """See Queue.counts."""
@@ -196,48 +221,88 @@ class AsyncQueue:
         finally:
             self._adds_ended += 1
 
-    def _schedule(self, name: str, conditions: Command, due: float, entry: Command, limit: float) -> Awaitable[Any]:
-        left = max(0, math.ceil((due - time.monotonic()) * 1000))
-        return self._link.call(["XQ.SCHEDULE", self.name, name, *conditions, "IN", left, *entry], limit)
+    async def _add_now(self, job: _NewJob) -> str:
+        # Forked processes must not displace each other's IDs.
+        producer = SHARED_PRODUCER if job.is_named else f"{self._producer}-{os.getpid()}"
+        id = " ".join([job.type, job.name]) if job.type and job.is_named else job.name
+        command: Command = ["XADD", self.name, "IDMP", producer, id, *job.entry]
+        with self._adding() as count_ids:
+            return decode(await self._sender.add(partial(self._link.call, command), job.deadline, count_ids))
 
-    async def _add_deduplicated(self, name: str, due: float, entry: Command, deadline: float) -> bool:
-        """DEDUP detects a repetition also after the due time. Returns False if the server is below level 9."""
-        if time.monotonic() < self._lacks_dedup_until:
-            return False
-        conditions: Command = ["DEDUP", "ONCE"] if _job_type.get() else ["DEDUP"]
-        if after := running_job(self.name):
-            conditions = [*conditions, "EXCEPT", after]
-        send = partial(self._schedule, name, conditions, due, entry)
-        try:
+    async def _add_recurring(self, name: str, words: Command, deadline: float) -> None:
+        async def schedule(same_type: Command) -> None:
+            await self._write(["XQ.SCHEDULE", self.name, name, *same_type, *words], deadline)
+
+        await self._with_same_type(_job_type.get(), schedule)
+
+    async def _add_deduplicated(self, job: _NewJob) -> str:
+        """DEDUP detects a repetition also after the due time.
+
+        A plain job is also a successor if its name finds a job that this process runs. The name is looked up only
+        after the server has absorbed the job, so that other adds cost one round trip. A typed job is not: its ID
+        promises that a repeated call adds nothing during the run.
+        """
+        running = [] if job.type else other_running_jobs(self.name)  # now, because a later list could have the new job
+        if await self._schedule_deduplicated(job, current_job_id(self.name)):
+            return job.name
+
+        for group in {other.group for other in running}:
+            id = await self._statuses.entry_named(job.name, group, job.deadline)
+            if any(other.id == id for other in running):
+                await self._schedule_deduplicated(job, id)
+                break
+        return job.name
+
+    async def _schedule_deduplicated(self, job: _NewJob, predecessor: str | None) -> bool:
+        """Returns False if the server has absorbed the job."""
+        conditions: Command = ["DEDUP", "ONCE"] if job.type else ["DEDUP"]
+        if predecessor:
+            conditions = [*conditions, "EXCEPT", predecessor]
+
+        async def schedule(same_type: Command) -> bool:
+            send = partial(self._schedule, job, [*conditions, *same_type])
             with self._adding() as count_ids:
-                await self._sender.add(send, deadline, count_ids, "XQ.SCHEDULE", due)
-        except redis.ResponseError as error:
-            if not is_unsupported(error):
-                raise
-            self._lacks_dedup_until = time.monotonic() + LACKS_DEDUP_FOR
-            return False
-        return True
+                return bool(await self._sender.add(send, job.deadline, count_ids, "XQ.SCHEDULE", job.due))
 
-    async def _add_delayed(self, name: str, once: bool, due: float, entry: Command, deadline: float) -> None:
+        return await self._with_same_type(job.type, schedule)
+
+    async def _add_delayed(self, job: _NewJob) -> str:
         """NX detects a repetition only until the job is due, because its name is then free again.
 
         ONCE detects it while the server knows the job, so it is for names that programs do not reuse.
         """
 
         async def safe_until(_: float) -> float:
-            return due
+            return job.due
 
-        send = partial(self._schedule, name, ["ONCE" if once else "NX"], due, entry)
-        reply, repeated = await self._sender.write("XQ.SCHEDULE", send, deadline, safe_until)
-        if reply == 1 and repeated and time.monotonic() >= due:
-            raise UnknownOutcomeError(f"delayed job {name!r} may run twice: a retry ended after its due time")
+        send = partial(self._schedule, job, ["ONCE" if job.type or not job.is_named else "NX"])
+        reply, repeated = await self._sender.write("XQ.SCHEDULE", send, job.deadline, safe_until)
+        if reply == 1 and repeated and time.monotonic() >= job.due:
+            raise UnknownOutcomeError(f"delayed job {job.name!r} may run twice: a retry ended after its due time")
+        return job.name
 
-    async def _add_steps(self, id: str, steps: list[NewStep], deadline: float) -> None:
+    def _schedule(self, job: _NewJob, conditions: Command, limit: float) -> Awaitable[Any]:
+        left = max(0, math.ceil((job.due - time.monotonic()) * 1000))
+        return self._link.call(["XQ.SCHEDULE", self.name, job.name, *conditions, "IN", left, *job.entry], limit)
+
+    async def _with_same_type(self, type: str | None, send: Callable[[Command], Awaitable[T]]) -> T:
+        """Calls send with the option that keeps a typed job from taking the name of another type's job."""
+        if type is None:
+            return await send([])
+        return await self._same_type.use(lambda: send(["SAMETYPE"]), lambda: send([]))
+
+    async def _add_steps(self, tenant: str | None, id: str, steps: list[NewStep], deadline: float) -> None:
+        """tenant is that of the job whose handler has begun the workflow."""
         what = f"workflow {id!r}"
         if any("key" in step.fields for step in steps):
             await self._preflight.check_key(deadline)
         if any("priority" in step.fields for step in steps):
             await self._preflight.check_priority(deadline)
+        if any("tenant" in step.fields for step in steps):
+            await self._preflight.check_tenant(deadline)
+        if tenant is not None and await self._preflight.is_fair(deadline):
+            steps = [_inheriting(step, tenant) for step in steps]
+
         with sending(self._telemetry, len(steps)) as trace:
             try:
                 await transact(self._sender, what, [self._step_command(step, trace) for step in steps], deadline)
@@ -296,7 +361,7 @@ class Queue:
 
         A repeated id adds nothing within the stream's deduplication window. Jobs with a delay, even one
         of 0 or less, have IDs of their own, and their window begins at the due time. Cancelling such a job frees
-        its id, and its handler can add a successor with the same id.
+        its id, and while this process runs the job, it can add a successor with that id.
 
         Raises UnknownOutcomeError if retries cannot determine within timeout whether the job was added.
         """
@@ -316,9 +381,10 @@ class Queue:
     def workflow(self, id: str | None = None) -> Workflow:
         """Begins a workflow, by default with a random ID.
 
-        In a handler, pass the ID of its job, so that a retry adds no step twice.
+        In a handler, pass the ID of its job, so that a retry adds no step twice. In a fair queue, the steps inherit the
+        tenant of that job.
         """
-        return Workflow(id, self._queue._add_steps)
+        return Workflow(id, partial(self._queue._add_steps, current_tenant()))
 
     def job(self, id: str) -> JobStatus:
         """Returns the status of a job. id is what add has returned."""

@@ -1,17 +1,45 @@
-"""The job that the current code runs for. Its successor may have the same ID."""
+"""The jobs that this process runs. The successor of a job may have the same ID."""
 
 import os
 from contextvars import ContextVar
+from dataclasses import dataclass
 
 from ._status import is_entry_id
 
-running: ContextVar[str | None] = ContextVar("running", default=None)
-"""Holds the entry ID during a call of a handler."""
+
+@dataclass(slots=True, eq=False)
+class RunningJob:
+    stream: str
+    group: str
+    id: str
+    tenant: str | None
 
 
-def running_job(stream: str) -> str | None:
+current: ContextVar[RunningJob | None] = ContextVar("current", default=None)
+"""Holds the job during a call of its handler."""
+
+running: set[RunningJob] = set()
+"""The jobs of all handlers. Threads share it without a lock, so iterate over a copy."""
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=running.clear)
+
+
+def current_job_id(stream: str) -> str | None:
     """Returns the entry ID of the handler's job, or of the job that millrace consume has started this program for."""
-    id = running.get()
-    if id is None and os.environ.get("JOB_STREAM") == stream:
-        id = os.environ.get("JOB_ID")
-    return id if id is not None and is_entry_id(id) else None
+    if job := current.get():
+        return job.id
+    id = os.environ.get("JOB_ID", "")
+    return id if os.environ.get("JOB_STREAM") == stream and is_entry_id(id) else None
+
+
+def current_tenant() -> str | None:
+    """Returns the tenant of the handler's job."""
+    job = current.get()
+    return None if job is None else job.tenant
+
+
+def other_running_jobs(stream: str) -> list[RunningJob]:
+    """Returns the jobs of a queue that the other handlers of this process run."""
+    own = current.get()
+    return [job for job in running.copy() if job.stream == stream and job is not own]

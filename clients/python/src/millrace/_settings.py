@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Any
 
+from ._filter import OwnFilter
 from ._job import MAX_DELAY_MS, Duration, check, check_count, check_flag, check_name, milliseconds
 from ._resp import Command
 
@@ -14,7 +15,7 @@ SORTS = (b"ORDERBY", b"PRIORITYBY", b"FAIRBY")
 """The settings that sort a group's jobs. It can have one of them."""
 
 Filter = Mapping[str, str | Sequence[str]]
-"""The patterns of each field, which replace the group's filter. An empty mapping removes it."""
+"""The patterns of each field. An empty mapping matches all jobs."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -142,13 +143,17 @@ def parse_settings(reply: list[bytes]) -> list[tuple[bytes, list[bytes]]]:
 class Settings:
     """The settings that a program names. None keeps the value on the server."""
 
-    def __init__(self, retention: Retention | None = None, **options: Any) -> None:
+    def __init__(self, retention: Retention | None = None, *, replace_filter: bool = False, **options: Any) -> None:
         check(isinstance(retention, Retention | None), "retention", "a millrace.Retention", retention)
         options["per_shard"] = options.get("per_shard") or None
         self.named = {name: value for name, value in options.items() if value is not None}
         self.options({}, "")  # rejects invalid options at once
         self._retention = {} if retention is None else vars(retention) | {"per_shard": options["per_shard"]}
         self.retention = _words(self._retention)
+
+        self.filter = OwnFilter(self.named["filter"]) if "filter" in self.named else None
+        self.replaces_filter = check_flag("replace_filter", replace_filter)
+        check(self.filter is not None or not replace_filter, "filter", "set along with replace_filter", None)
 
     def retention_for(self, stored: dict[bytes, list[bytes]]) -> tuple[Command, list[str]]:
         """Returns the options for a stream, and the skipped limits, which would delete keys of a compacted one."""

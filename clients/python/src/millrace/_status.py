@@ -10,7 +10,7 @@ import redis
 
 from ._errors import backoff, is_missing, is_transient, is_unsupported, name_key
 from ._history import HistoryCheck
-from ._job import PicklableError, decode
+from ._job import PermanentError, PicklableError, decode
 from ._link import Link
 from ._pace import Pace
 from ._resp import Command, pairs
@@ -49,6 +49,10 @@ class JobStatus:
     """For a job that waits for others, the number of dependencies that have not succeeded."""
     blocked_by: str | None = None
     """For a job that waits for others, a dependency whose failure blocks it."""
+    type: str | None = None
+    """The job's field type. It needs history, and is known from the first delivery on."""
+    started: float | None = None
+    """The start of the latest attempt. It needs history."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -108,7 +112,7 @@ def _parse(reply: list[Any]) -> JobStatus:
     values: dict[str, Any] = {}
     for field in dataclasses.fields(JobStatus):
         value = found.get(field.name)
-        if field.name in ("due", "finished") and value is not None:
+        if field.name in ("due", "started", "finished") and value is not None:
             value /= 1000
         values[field.name] = decode(value) if isinstance(value, bytes) else value
     return JobStatus(**values)
@@ -121,12 +125,19 @@ class _Wait:
     id: str
     deadline: float
     closings: int
+    type: str | None
     reason: str = "the server has not replied"
     had_queue: bool = False
     was_known: bool = False
 
     def record(self, job: JobStatus, group: str) -> None:
-        """Raises JobFailedError if the job will have no result."""
+        """Raises JobFailedError if the job will have no result, and PermanentError if it has another type."""
+        if self.type is not None and job.type is not None and job.type != self.type:
+            raise PermanentError(
+                f"job {self.id!r} has the type {job.type!r}, not {self.type!r}: "
+                "ask for its result through that type, or check the ID"
+            )
+
         has_queue = job.revision is not None
         is_known = job.state != "unknown"
         if (self.had_queue and not has_queue) or (self.was_known and not is_known):
@@ -169,8 +180,19 @@ class Statuses:
             return JobStatus(id=job.id)
         return job
 
-    async def result(self, id: str, deadline: float) -> str | None:
-        wait = _Wait(id, deadline, self._closings)
+    async def entry_named(self, name: str, group: str, deadline: float) -> str | None:
+        """Returns the entry ID that a name finds in a group, or None also without permission for XQ.JOB."""
+        sender = self._sender
+        command: Command = ["XQ.JOB", sender.stream, group, "NAME", name]
+        try:
+            return _parse(await sender.retry(lambda: sender.link.call(command, deadline), deadline)).id
+        except redis.ResponseError as error:
+            if is_transient(error):
+                raise
+            return None
+
+    async def result(self, id: str, deadline: float, type: str | None) -> str | None:
+        wait = _Wait(id, deadline, self._closings, type)
         pauses = backoff()
         while self._continues(wait):
             try:

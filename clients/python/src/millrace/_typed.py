@@ -11,7 +11,7 @@ from typing import Any
 from ._job import Duration, Job, PermanentError, check_timeout, delay_milliseconds
 from ._json import decode_json, encode_json
 from ._link import run_blocking
-from ._queue import AsyncQueue, Queue, adding_typed
+from ._queue import AsyncQueue, Queue, of_type
 from ._results import Dropped
 from ._sender import DEFAULT_TIMEOUT
 from ._typed_fields import MAX_PRIORITY, TYPE, encode_job
@@ -27,6 +27,7 @@ class TypedJob:
     data: Any
     key: str | None = None
     priority: int | None = None
+    tenant: str | None = None
 
 
 def add_typed_job(
@@ -37,6 +38,7 @@ def add_typed_job(
     key: str | None = None,
     unique: str | None = None,
     priority: int | None = None,
+    tenant: str | None = None,
     id: str | None = None,
     delay: Duration | None = None,
     every: Duration | None = None,
@@ -47,16 +49,19 @@ def add_typed_job(
     """Adds a job of a type with queue.add, and returns its entry ID or the name of its schedule.
 
     data is any JSON value. Jobs with the same key run in order, if the workers have order_by="key". Higher
-    priorities, from 0 to 255, run first, if they have priority_by="priority". With unique, no job is added while
-    another of the same type with that value waits. Raises ValueError for options that the queue cannot honor.
-    With a delay, it also adds nothing while id finds a job that is unfinished or in the history.
+    priorities, from 0 to 255, run first, if they have priority_by="priority". Each tenant is served in turn, if they
+    have fair_by="tenant". With unique, no job is added while another of the same type with that value waits.
+    Raises ValueError for options that the queue cannot honor.
+
+    Without a delay, id deduplicates only jobs of this type. With delay, every or cron, the server rejects an id of
+    another type. With a delay, it also adds nothing while id finds a job that is unfinished or in the history.
     """
     _reject(queue, AsyncQueue, "add_typed_job_async")
-    fields = encode_job(type, data, key, unique, priority)
+    fields = encode_job(type, data, key, unique, priority, tenant)
     delay = _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = run_blocking(_preflight(queue._queue, fields, timeout))
-    with adding_typed(type):
+    with of_type(type):
         return queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
 
 
@@ -68,6 +73,7 @@ async def add_typed_job_async(
     key: str | None = None,
     unique: str | None = None,
     priority: int | None = None,
+    tenant: str | None = None,
     id: str | None = None,
     delay: Duration | None = None,
     every: Duration | None = None,
@@ -77,11 +83,11 @@ async def add_typed_job_async(
 ) -> str:
     """See add_typed_job."""
     _reject(queue, Queue, "add_typed_job")
-    fields = encode_job(type, data, key, unique, priority)
+    fields = encode_job(type, data, key, unique, priority, tenant)
     delay = _check_delay(unique, delay, every)
     if _needs_preflight(fields):
         timeout = await _preflight(queue, fields, timeout)
-    with adding_typed(type):
+    with of_type(type):
         return await queue.add(fields, id=id, delay=delay, every=every, cron=cron, time_zone=time_zone, timeout=timeout)
 
 
@@ -149,7 +155,7 @@ def _check_delay(unique: str | None, delay: Duration | None, every: Duration | N
 
 
 def _needs_preflight(fields: dict[str, str]) -> bool:
-    return not fields.keys().isdisjoint({"key", "unique", "priority"})
+    return not fields.keys().isdisjoint({"key", "unique", "priority", "tenant"})
 
 
 async def _preflight(queue: AsyncQueue, fields: dict[str, str], timeout: Duration) -> float:
@@ -157,8 +163,10 @@ async def _preflight(queue: AsyncQueue, fields: dict[str, str], timeout: Duratio
     deadline = time.monotonic() + check_timeout(timeout)
     if "key" in fields:
         fields[await queue._preflight.check_key(deadline)] = fields["key"]
-    if "priority" in fields:
+    elif "priority" in fields:
         await queue._preflight.check_priority(deadline)
+    elif "tenant" in fields:
+        await queue._preflight.check_tenant(deadline)
     if "unique" in fields:
         await queue._preflight.ensure_unique(deadline)
     return max(deadline - time.monotonic(), 0.001)
@@ -174,7 +182,8 @@ def _decode_job(job: Job) -> TypedJob:
     if priority is not None and not (_PRIORITY.fullmatch(priority) and int(priority) <= MAX_PRIORITY):
         raise not_typed(job, f"the field priority is not an integer from 0 to {MAX_PRIORITY}")
     data = decode_data(job)
-    return TypedJob(fields["type"], data, fields.get("key") or None, None if priority is None else int(priority))
+    key, tenant = fields.get("key") or None, fields.get("tenant") or None
+    return TypedJob(fields["type"], data, key, None if priority is None else int(priority), tenant)
 
 
 def _decode_result(id: str, text: str | None) -> Any:

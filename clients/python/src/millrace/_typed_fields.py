@@ -15,7 +15,9 @@ def check_type(type: str) -> str:
     return type
 
 
-def encode_job(type: str, data: object, key: str | None, unique: str | None, priority: int | None) -> dict[str, str]:
+def encode_job(
+    type: str, data: object, key: str | None, unique: str | None, priority: int | None, tenant: str | None
+) -> dict[str, str]:
     fields = {"type": check_type(type), "data": encode_json("the data", data)}
     if key is not None:
         fields["key"] = check_name("key", key)
@@ -29,4 +31,9 @@ def encode_job(type: str, data: object, key: str | None, unique: str | None, pri
             is_integer and 0 <= priority <= MAX_PRIORITY, "priority", f"an integer from 0 to {MAX_PRIORITY}", priority
         )
         fields["priority"] = str(int(priority))
+    if tenant is not None:
+        if key is not None or priority is not None:
+            other = "priority" if key is None else "key"
+            raise ValueError(f"a job cannot have both tenant and {other}: a fair queue has no other order")
+        fields["tenant"] = check_name("tenant", tenant)
     return fields

@@ -1,21 +1,31 @@
 """The settings that a worker of typed jobs gives its group. They are those of the Go package messaging/jobs."""
 
+from typing import Literal
+
 from ._group_info import GroupInfo
 from ._job import decode
+from ._resp import Command
 from ._settings import DEFAULT_CONSUMER_IDLE, SORTS
 
+TYPED_GROUP = "workers"
 DEFAULT_HISTORY = 86_400
 MAX_DELIVERIES = 1_000_000  # the highest limit of DEADLETTER
+MAX_TYPES = 1024  # the most that a read can name
 
 _STREAM_LIMITS = {b"MAXLEN", b"MAXAGE", b"MAXBYTES", b"REFUSE", b"REFUSEBYTES", b"COMPACTBY"}
 
+Order = Literal["key", "priority", "tenant"]
+"""The option of typed jobs by which a queue sorts them."""
+
 
 class TypedGroup:
-    def __init__(self, stream: str, attempts: float, prioritized: bool) -> None:
+    def __init__(self, stream: str, types: list[str], attempts: float, order: Order) -> None:
         """attempts is the most of any type."""
+        self.read_option: Command = [] if len(types) > MAX_TYPES else ["TYPES", len(types), *types]
+        """The option of XREADGROUP that asks for the worker's types."""
         self._stream = stream
         self._attempts = int(min(attempts, MAX_DELIVERIES))
-        self._prioritized = prioritized
+        self._order = order
 
     def settings_for(self, info: GroupInfo) -> dict[str, object]:
         """Returns the options to send. Raises ValueError if the group sorts its jobs in another way."""
@@ -23,7 +33,7 @@ class TypedGroup:
         def lacks(name: bytes) -> bool:
             return not info.used and name not in info.settings
 
-        return self._order(info) | {
+        return self._sort_settings(info) | {
             "max_attempts": self._attempts if lacks(b"DEADLETTER") else self.raised_limit(info),
             "history": DEFAULT_HISTORY if lacks(b"HISTORY") else None,
             "consumer_idle": DEFAULT_CONSUMER_IDLE if lacks(b"CONSUMERIDLE") else None,
@@ -38,20 +48,43 @@ class TypedGroup:
         is_new = not info.settings and not info.used
         return is_new and info.owns_stream and _STREAM_LIMITS.isdisjoint(info.stream_settings)
 
-    def _order(self, info: GroupInfo) -> dict[str, object]:
-        needs = "PRIORITYBY priority" if self._prioritized else info.key_field and f"ORDERBY {info.key_field}"
+    def _sort_settings(self, info: GroupInfo) -> dict[str, object]:
+        needs, settings = self._needed_sort(info)
         compact_by = info.stream_settings.get(b"COMPACTBY")
         if compact_by and needs and needs != f"ORDERBY {decode(compact_by[0])}":
             raise ValueError(
                 f"{self._stream!r} is compacted by {decode(compact_by[0])}, and its queues are ordered by that field, "
                 f"but this worker needs {needs}; use another stream"
             )
+
         has = next((decode(b" ".join([name, *info.settings[name]])) for name in SORTS if name in info.settings), "")
         if has == needs:
             return {}
         if has:
+            raise self._other_sort(info, has, needs)
+        return settings
+
+    def _needed_sort(self, info: GroupInfo) -> tuple[str, dict[str, object]]:
+        """Returns the sort as XQ.INFO reports it, and as options."""
+        if self._order == "key":
+            return info.key_field and f"ORDERBY {info.key_field}", {"order_by": info.key_field}
+        if self._order == "priority":
+            return "PRIORITYBY priority", {"priority_by": "priority"}
+        if info.is_topic and info.key_field != "tenant":
+            layout = f"has the KEY {info.key_field}" if info.key_field else "has no KEY"
             raise ValueError(
-                f"the group of {self._stream!r} has {has}, but this worker needs {needs or 'no order'}; "
-                "give all workers the same option prioritized, or unset the order"
+                f"the topic {self._stream!r} {layout}, but a fair worker needs a topic with the KEY tenant"
             )
-        return {"priority_by": "priority"} if self._prioritized else {"order_by": info.key_field}
+        return "FAIRBY tenant", {"fair_by": "tenant"}
+
+    def _other_sort(self, info: GroupInfo, has: str, needs: str) -> ValueError:
+        dependents = [name for name in ("BATCH", "KEYLIMIT", "KEYRATE") if name.encode() in info.settings]
+        command = ["XQ.ALTER", self._stream, "GROUP", TYPED_GROUP, *needs.split(), "UNSET", has.split()[0], *dependents]
+        if has == "FAIRBY tenant":
+            advice = "the queue is fair, so set the option fair"
+        else:
+            advice = "give all workers the same options prioritized and fair"
+        return ValueError(
+            f"the group of {self._stream!r} has {has}, but this worker needs {needs or 'no order'}; {advice}, "
+            f"or replace the order, also for the waiting jobs, with: {' '.join(command)}"
+        )

@@ -1,31 +1,24 @@
 """The worker of typed jobs."""
 
-import random
-import time
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import NoReturn
 
 from ._address import DEFAULT_URL, Address, Sentinel
-from ._job import Duration, Job, check, check_flag
+from ._job import Duration, Job, check, check_count, check_flag
 from ._job_type import TypedHandler
-from ._policy import AttemptsUsedUp, Policy, UnknownType
+from ._policy import AttemptsUsedUp, Policy, rejecting, returning
 from ._settings import Retention, Settings
 from ._typed import not_typed
-from ._typed_group import TypedGroup
+from ._typed_group import TYPED_GROUP, Order, TypedGroup
 from ._worker import BaseWorker
-
-# The delay of an unknown type grows with the job's age, so that a backlog which no worker knows keeps none busy.
-# It is random, because jobs that come due together exceed the free slots of the right worker, and are returned again.
-FIRST_UNKNOWN_DELAY = 2.0
-MAX_UNKNOWN_DELAY = 300.0
 
 
 class TypedWorker(BaseWorker):
     """Runs typed jobs, each with the handler and the limits of its type, and stores their results.
 
-    It returns a job of another type to the queue, without using an attempt. It keeps the order of each key, or
-    with prioritized runs the highest priority first. The other arguments are those of Worker.
+    It asks the server only for jobs of its types, and returns any other without using an attempt. It keeps the
+    order of each key, or with prioritized runs the highest priority first, or with fair serves each tenant in turn.
+    tenant_limit then limits the running jobs of a tenant, across all workers. The other arguments are those of Worker.
     """
 
     def __init__(
@@ -37,6 +30,8 @@ class TypedWorker(BaseWorker):
         sentinel: Sentinel | None = None,
         concurrency: int = 16,
         prioritized: bool = False,
+        fair: bool = False,
+        tenant_limit: int | None = None,
         drain: Duration = 25,
         on_ready: Callable[[], object] | None = None,
         telemetry: bool = False,
@@ -48,19 +43,37 @@ class TypedWorker(BaseWorker):
     ) -> None:
         policies = _policies_of(list(handlers))
         attempts = max(policy.max_attempts for policy in policies.values())
+        order = _order_of(prioritized, fair, tenant_limit)
+
         super().__init__(
             name,
-            "workers",
+            TYPED_GROUP,
             partial(_policy_of, policies),
-            Settings(retention, ack_wait=ack_wait, history=history, rate=rate, per_shard=per_shard),
+            Settings(
+                retention, ack_wait=ack_wait, history=history, rate=rate, per_shard=per_shard, key_limit=tenant_limit
+            ),
             Address(url, sentinel),
-            typed=TypedGroup(name, attempts, check_flag("prioritized", prioritized)),
+            typed=TypedGroup(name, list(policies), attempts, order),
             keeps_results=True,
             concurrency=concurrency,
             drain=drain,
             on_ready=on_ready,
             telemetry=telemetry,
         )
+
+
+def _order_of(prioritized: bool, fair: bool, tenant_limit: int | None) -> Order:
+    check_flag("prioritized", prioritized)
+    check_flag("fair", fair)
+    if prioritized and fair:
+        raise ValueError("a worker cannot be both prioritized and fair: a queue has one order")
+    if tenant_limit is not None:
+        check_count("tenant_limit", tenant_limit)
+        check(fair, "fair", "True along with tenant_limit", fair)
+
+    if fair:
+        return "tenant"
+    return "priority" if prioritized else "key"
 
 
 def _policies_of(handlers: list[TypedHandler]) -> dict[str, Policy]:
@@ -77,19 +90,10 @@ def _policies_of(handlers: list[TypedHandler]) -> dict[str, Policy]:
 def _policy_of(policies: dict[str, Policy], job: Job) -> Policy:
     type = job.fields.get("type")
     if not type or "data" not in job.fields:
-        return _rejecting(not_typed(job, "it needs the fields type and data"))
+        return rejecting(not_typed(job, "it needs the fields type and data"))
     policy = policies.get(type)
     if policy is None:
-        age = time.time() - int(job.id.partition("-")[0]) / 1000
-        delay = min(max(age / 4, FIRST_UNKNOWN_DELAY) * random.uniform(0.1, 1), MAX_UNKNOWN_DELAY)
-        return _rejecting(UnknownType(delay, f"this worker has no handler for the job type {type[:100]!r}"))
+        return returning(job, f"this worker has no handler for the job type {type[:100]!r}")
     if job.attempt > policy.max_attempts:
-        return _rejecting(AttemptsUsedUp("the job has no attempt left"), type)
+        return rejecting(AttemptsUsedUp("the job has no attempt left"), type)
     return policy
-
-
-def _rejecting(error: Exception, type: str | None = None) -> Policy:
-    async def reject(_: Job) -> NoReturn:
-        raise error
-
-    return Policy(reject, is_async=True, type=type, max_attempts=0)

@@ -44,7 +44,7 @@ class BaseWorker:
 
         def new_consumer() -> Consumer:
             commands = Group(name, group, settings, address, typed)
-            runner = Runner(policy_of, instruments)
+            runner = Runner(name, group, policy_of, instruments)
             return Consumer(commands, runner, Results(commands, keeps_results), concurrency, drain_seconds, on_ready)
 
         self._new_consumer = new_consumer
@@ -90,6 +90,9 @@ class Worker(BaseWorker):
 
     Plain handlers run in threads. The arguments from ack_wait on are settings of the group: those
     that are None keep their values on the server. With history, what a handler returns is the job's result.
+
+    filter applies to the whole group, so the worker fails if the group is in use with another, unless it has
+    replace_filter.
     """
 
     def __init__(
@@ -124,6 +127,7 @@ class Worker(BaseWorker):
         expire: Duration | None = None,
         per_shard: bool | None = None,
         filter: Filter | None = None,
+        replace_filter: bool = False,
         retention: Retention | None = None,
     ) -> None:
         if not callable(handler):
@@ -148,6 +152,7 @@ class Worker(BaseWorker):
             expire=expire,
             per_shard=per_shard,
             filter=filter,
+            replace_filter=replace_filter,
             retention=retention,
         )
         policy = Policy(

@@ -60,14 +60,15 @@ class _Builder:
         always: bool = False,
         key: str | None = None,
         priority: int | None = None,
+        tenant: str | None = None,
     ) -> Step:
         """Appends a job to the workflow. Nothing is sent until add.
 
         The job runs when the steps of after, at most 10,000 of the same workflow, have succeeded. With always, it
-        runs once each has succeeded, failed or been cancelled. key and priority are those of JobType.add.
+        runs once each has succeeded, failed or been cancelled. key, priority and tenant are those of JobType.add.
         """
         check(isinstance(type, StepType), "the type", "a JobType", type)
-        fields = encode_job(type.name, data, key, None, priority)
+        fields = encode_job(type.name, data, key, None, priority, tenant)
         step = Step(step_name(self.id, type.name, self._counts[type.name]))
         self._steps[step] = NewStep(step.id, self._names_of(after), check_flag("always", always), fields)
         self._counts[type.name] += 1
