@@ -51,18 +51,19 @@ func TestWorkersInOtherLanguagesGoOn(t *testing.T) {
 	}
 }
 
-// producerGetsResult runs the worker and then the producer from the guide to the worker packages.
+// producerGetsResult runs the plain worker and then its producer from the guide to the worker packages.
 func producerGetsResult(t *testing.T, dir, language, file, interpreter string) {
 	p := node.NewServer(t, t.TempDir())
 	page := strings.ReplaceAll(string(must.Get(os.ReadFile("../../docs/build/workers.md"))(t)), "127.0.0.1:6379", p.Addr)
-	page, _, _ = strings.Cut(page, "\n## Typed jobs")
-	blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page, -1)
+	_, section, _ := strings.Cut(page, "\n## Plain jobs")
+	firstWord := map[string]string{"js": "import", "python": "from"}[language]
+	blocks := regexp.MustCompile(`\n(\n    `+firstWord+` .*(?:\n+    .*)*)`).FindAllStringSubmatch(section, -1)
 	if len(blocks) != 2 {
 		t.Fatalf("the page has %d programs, want a worker and a producer", len(blocks))
 	}
 	program := func(name, code string) *exec.Cmd {
 		path := filepath.Join(dir, name+filepath.Ext(file))
-		must.OK(t, os.WriteFile(path, []byte(code), 0o600))
+		must.OK(t, os.WriteFile(path, []byte(strings.ReplaceAll(code, "\n    ", "\n")), 0o600))
 		return exec.Command(interpreter, path)
 	}
 	node.StartCommand(t, program("mailer", blocks[0][1]))
