@@ -74,56 +74,36 @@ export class Producer {
     return this.#caller.deduplicated('the job', 1, timeUntil(deadline), send).then(String)
   }
 
-  /**
-   * DEDUP detects a repetition also after the due time.
-   *
-   * A plain job is also a successor if its name finds a job that this process runs. The name is looked
-   * up only after the server has absorbed the job, so that other adds cost one round trip, and keep
-   * their order. A typed job is not: its ID promises that a repeated call adds nothing during the run.
-   */
+  /** DEDUP detects a repetition also after the due time. */
   async #addDeduplicated(job: DelayedJob): Promise<string> {
     const { stream } = this.#caller
-    const running = job.once ? [] : otherRunningJobs(stream) // now, because a later list could contain the new job
-    const { added, repeated } = await this.#scheduleDeduplicated(job, currentJobId(stream))
-    if (added || job.once) {
-      return job.name
-    }
+    // A typed job's ID promises that a repeated call adds nothing during the run.
+    const running = job.once ? [] : otherRunningJobs(stream)
+    const mayFollowOther = running.length > 0 || (!isMainThread && !job.once)
+    const other = mayFollowOther ? await this.#findRunning(job, running) : undefined
+    const predecessor = other ?? currentJobId(stream)
 
-    const asksServer = !isMainThread && !repeated // after a lost reply, the server could name the new job
-    const predecessor = await this.#findAmong(running, job) ?? (asksServer ? await this.#findByConsumer(job) : undefined)
-    if (predecessor !== undefined) {
-      await this.#scheduleDeduplicated(job, predecessor)
-    }
+    const conditions = ['DEDUP', ...job.once ? ['ONCE'] : [], ...predecessor ? ['EXCEPT', predecessor] : []]
+    await this.#withSameType(job, sameType => {
+      const send = (ticket: Ticket) => this.#schedule(job, [...conditions, ...sameType], ticket)
+      return this.#caller.deduplicated(`delayed job "${job.name}"`, 1, timeUntil(job.deadline), send, job.due)
+    })
     return job.name
   }
 
-  async #scheduleDeduplicated(job: DelayedJob, predecessor?: string): Promise<{ added: boolean, repeated: boolean }> {
-    const conditions = ['DEDUP', ...job.once ? ['ONCE'] : [], ...predecessor ? ['EXCEPT', predecessor] : []]
-    return this.#withSameType(job, async sameType => {
-      let attempts = 0
-      const send = (ticket: Ticket) => {
-        attempts++
-        return this.#schedule(job, [...conditions, ...sameType], ticket)
-      }
-      const reply = await this.#caller.deduplicated(`delayed job "${job.name}"`, 1, timeUntil(job.deadline), send, job.due)
-      return { added: reply === 1, repeated: attempts > 1 }
-    })
-  }
-
-  /** Returns the ID of the running job that the name of a new job finds. */
-  async #findAmong(running: RunningJob[], job: DelayedJob): Promise<string | undefined> {
-    for (const [group, jobs] of Map.groupBy(running, ({ group }) => group)) {
-      const { id } = await this.#lookUp(group, job)
-      if (jobs.some(running => running.id === id)) {
-        return id ?? undefined
+  /**
+   * Returns the ID of the job that the name of a new job finds, if this process runs it. A worker
+   * thread cannot see the handlers of the main thread, but the server names their consumers.
+   */
+  async #findRunning(job: DelayedJob, running: RunningJob[]): Promise<string | undefined> {
+    const groups = running.length > 0 ? running.map(({ group }) => group) : [this.#group]
+    for (const group of new Set(groups)) {
+      const { id, state, consumer } = await this.#lookUp(group, job)
+      const runsInOtherThread = !isMainThread && state === 'running' && consumer?.startsWith(CONSUMER_PREFIX)
+      if (id !== null && (runsInOtherThread || running.some(other => other.id === id))) {
+        return id
       }
     }
-  }
-
-  /** A worker thread cannot see the handlers of the main thread, but the server names their consumers. */
-  async #findByConsumer(job: DelayedJob): Promise<string | undefined> {
-    const { id, state, consumer } = await this.#lookUp(this.#group, job)
-    return id !== null && state === 'running' && consumer?.startsWith(CONSUMER_PREFIX) ? id : undefined
   }
 
   /** Without permission for XQ.JOB, or without the group, the job is unknown. */

@@ -86,12 +86,11 @@ export class TypedGroup {
   }
 
   #otherSort({ settings }: GroupInfo, has: string, needs: string): Error {
-    const [sort] = has.split(' ')
+    const [sort, field] = has.split(' ')
     const dependents = ['BATCH', 'KEYLIMIT', 'KEYRATE'].filter(name => settings.has(name))
     const command = ['XQ.ALTER', this.#stream, 'GROUP', TYPED_GROUP, needs, 'UNSET', sort, ...dependents].filter(Boolean).join(' ')
-    const advice = has === 'FAIRBY tenant'
-      ? 'the queue is fair, so set the option fair'
-      : 'give all workers the same options prioritized and fair'
+    const ifFair = field === 'tenant' ? 'set the option fair' : 'use a plain Worker for that field'
+    const advice = sort === 'FAIRBY' ? `the queue is fair, so ${ifFair}` : 'give all workers the same options prioritized and fair'
     return new Error(`the group of "${this.#stream}" has ${has}, but this worker needs ${needs || 'no order'}; ${advice}, ` +
       `or replace the order, also for the waiting jobs, with: ${command}`)
   }

@@ -236,35 +236,28 @@ class AsyncQueue:
         await self._with_same_type(_job_type.get(), schedule)
 
     async def _add_deduplicated(self, job: _NewJob) -> str:
-        """DEDUP detects a repetition also after the due time.
+        """DEDUP detects a repetition also after the due time."""
+        conditions: Command = ["DEDUP", "ONCE"] if job.type else ["DEDUP"]
+        if predecessor := await self._find_running(job) or current_job_id(self.name):
+            conditions = [*conditions, "EXCEPT", predecessor]
 
-        A plain job is also a successor if its name finds a job that this process runs. The name is looked up only
-        after the server has absorbed the job, so that other adds cost one round trip. A typed job is not: its ID
-        promises that a repeated call adds nothing during the run.
-        """
-        running = [] if job.type else other_running_jobs(self.name)  # now, because a later list could have the new job
-        if await self._schedule_deduplicated(job, current_job_id(self.name)):
-            return job.name
+        async def schedule(same_type: Command) -> None:
+            send = partial(self._schedule, job, [*conditions, *same_type])
+            with self._adding() as count_ids:
+                await self._sender.add(send, job.deadline, count_ids, "XQ.SCHEDULE", job.due)
 
+        await self._with_same_type(job.type, schedule)
+        return job.name
+
+    async def _find_running(self, job: _NewJob) -> str | None:
+        """Returns the ID of the job that the name of a new job finds, if another handler of this process runs it."""
+        # A typed job's ID promises that a repeated call adds nothing during the run.
+        running = [] if job.type else other_running_jobs(self.name)
         for group in {other.group for other in running}:
             id = await self._statuses.entry_named(job.name, group, job.deadline)
             if any(other.id == id for other in running):
-                await self._schedule_deduplicated(job, id)
-                break
-        return job.name
-
-    async def _schedule_deduplicated(self, job: _NewJob, predecessor: str | None) -> bool:
-        """Returns False if the server has absorbed the job."""
-        conditions: Command = ["DEDUP", "ONCE"] if job.type else ["DEDUP"]
-        if predecessor:
-            conditions = [*conditions, "EXCEPT", predecessor]
-
-        async def schedule(same_type: Command) -> bool:
-            send = partial(self._schedule, job, [*conditions, *same_type])
-            with self._adding() as count_ids:
-                return bool(await self._sender.add(send, job.deadline, count_ids, "XQ.SCHEDULE", job.due))
-
-        return await self._with_same_type(job.type, schedule)
+                return id
+        return None
 
     async def _add_delayed(self, job: _NewJob) -> str:
         """NX detects a repetition only until the job is due, because its name is then free again.

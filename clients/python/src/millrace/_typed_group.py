@@ -82,6 +82,8 @@ class TypedGroup:
         command = ["XQ.ALTER", self._stream, "GROUP", TYPED_GROUP, *needs.split(), "UNSET", has.split()[0], *dependents]
         if has == "FAIRBY tenant":
             advice = "the queue is fair, so set the option fair"
+        elif has.startswith("FAIRBY"):
+            advice = "the queue is fair, so use a plain Worker for that field"
         else:
             advice = "give all workers the same options prioritized and fair"
         return ValueError(
