@@ -2,8 +2,11 @@ package messaging
 
 import (
 	"bytes"
+	"encoding"
 	"encoding/json"
-	"iter"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
+	"errors"
 	"math"
 	"math/big"
 	"reflect"
@@ -11,23 +14,46 @@ import (
 	"strings"
 )
 
-// EncodeJSON is like json.Marshal, but does not escape HTML, and encodes v through a pointer. A field
-// such as a big.Int, whose MarshalJSON needs one, would otherwise be encoded as {}.
-//
-// A value in a map or an interface has no address, so use *big.Int there.
-func EncodeJSON(v any) ([]byte, error) {
-	if t := reflect.TypeOf(v); t != nil && t.Kind() != reflect.Pointer {
-		p := reflect.New(t)
-		p.Elem().Set(reflect.ValueOf(v))
-		v = p.Interface()
+var (
+	// Turning off CallMethodsWithLegacySemantics would call the methods of map values too, but would
+	// also change map keys to a form that json.Unmarshal cannot read.
+	encodeOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(), jsontext.EscapeForHTML(false),
+		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(
+			jsonv2.MarshalToFunc(throughPointer[json.Marshaler]),
+			jsonv2.MarshalToFunc(throughPointer[jsonv2.MarshalerTo]),
+			jsonv2.MarshalToFunc(throughPointer[encoding.TextMarshaler]))))
+
+	strictOptions = jsonv2.JoinOptions(encodeOptions,
+		jsontext.AllowInvalidUTF8(false), json.ReportErrorsWithLegacySemantics(false))
+
+	exactOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(),
+		jsonv2.WithUnmarshalers(jsonv2.UnmarshalFromFunc(keepDigits)))
+)
+
+// EncodeJSON is like json.Marshal, but does not escape HTML, and also calls a MarshalJSON or
+// MarshalText that has a pointer receiver. A big.Int in a map would otherwise be encoded as {}.
+func EncodeJSON(v any) ([]byte, error) { return marshal(v, encodeOptions) }
+
+// EncodeJSONStrict is like EncodeJSON, but returns an error where that would lose data: for invalid
+// UTF-8, for a struct whose fields are all unexported, and for conflicting or malformed tags. Tag a
+// field with `json:"-"` to omit it. PublishJSON, PublishEvent and typed jobs encode their data with it.
+func EncodeJSONStrict(v any) ([]byte, error) { return marshal(v, strictOptions) }
+
+func marshal(v any, options jsonv2.Options) ([]byte, error) {
+	encoded, err := jsonv2.Marshal(v, options)
+	if err != nil {
+		return nil, err // Marshal also returns its partial output
 	}
-	var out bytes.Buffer
-	e := json.NewEncoder(&out)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil {
-		return nil, err
+	return encoded, nil
+}
+
+// throughPointer encodes a value with its own method, even if the value has no address.
+func throughPointer[M any](e *jsontext.Encoder, pointer M) error {
+	kind, tokens := e.StackIndex(e.StackDepth())
+	if isMapKey := kind == '{' && tokens%2 == 0; isMapKey {
+		return errors.ErrUnsupported
 	}
-	return bytes.TrimSuffix(out.Bytes(), []byte("\n")), nil
+	return jsonv2.MarshalEncode(e, pointer, jsonv2.WithMarshalers(nil))
 }
 
 // DecodeJSON is like json.Unmarshal, but accepts a number such as 7.0 for an integer. In an interface
@@ -47,14 +73,10 @@ func DecodeJSON[T any](data []byte, v *T) error {
 
 // unmarshal is json.Unmarshal, without the loss of digits.
 func unmarshal(data []byte, v any) error {
-	if !hasLongDigits(data) || !json.Valid(data) {
+	if !hasLongDigits(data) {
 		return json.Unmarshal(data, v)
 	}
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.UseNumber()
-	err := d.Decode(v)
-	restoreFloats(reflect.ValueOf(v))
-	return err
+	return jsonv2.Unmarshal(data, v, exactOptions)
 }
 
 // A float64 holds every integer below maxExact, and so all with up to exactDigits digits.
@@ -67,7 +89,7 @@ func hasLongDigits(data []byte) bool {
 	run := 0
 	for _, c := range data {
 		run++
-		if !isDigit(c) {
+		if c < '0' || c > '9' {
 			run = 0
 		}
 		if run > exactDigits {
@@ -77,41 +99,22 @@ func hasLongDigits(data []byte) bool {
 	return false
 }
 
-func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+// keepDigits decodes a number into an empty interface: as a float64 if that loses nothing, and
+// otherwise as a json.Number. It leaves all other values to the default.
+func keepDigits(d *jsontext.Decoder, pointer any) error {
+	target := reflect.ValueOf(pointer).Elem()
+	isAny := target.Kind() == reflect.Interface && target.NumMethod() == 0
+	if !isAny || d.PeekKind() != '0' || target.Elem().Kind() == reflect.Pointer {
+		return errors.ErrUnsupported
+	}
 
-// restoreFloats replaces each json.Number in an interface value with a float64, if that loses nothing.
-func restoreFloats(v reflect.Value) {
-	if reflect.PointerTo(v.Type()).Implements(reflect.TypeFor[json.Unmarshaler]()) {
-		return
+	number, err := d.ReadValue()
+	if f, exact := floatOf(string(number)); exact {
+		target.Set(reflect.ValueOf(f))
+	} else {
+		target.Set(reflect.ValueOf(json.Number(number)))
 	}
-	switch v.Kind() {
-	case reflect.Interface, reflect.Pointer:
-		if v.IsNil() {
-			return
-		}
-		if v.Kind() == reflect.Pointer || v.Elem().Type() != reflect.TypeFor[json.Number]() {
-			restoreFloats(v.Elem())
-		} else if f, exact := floatOf(v.Elem().String()); exact && v.CanSet() && v.NumMethod() == 0 {
-			v.Set(reflect.ValueOf(f))
-		}
-	case reflect.Struct:
-		for f, value := range v.Fields() {
-			if (f.IsExported() || f.Anonymous) && f.Tag.Get("json") != "-" {
-				restoreFloats(value)
-			}
-		}
-	case reflect.Slice, reflect.Array:
-		for i := 0; i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
-			restoreFloats(v.Index(i))
-		}
-	case reflect.Map:
-		for key, value := range v.Seq2() {
-			settable := reflect.New(value.Type()).Elem()
-			settable.Set(value)
-			restoreFloats(settable)
-			v.SetMapIndex(key, settable)
-		}
-	}
+	return err
 }
 
 // floatOf converts a JSON number. An integer is exact only if the float64 has its value, and is
@@ -128,10 +131,16 @@ func isIntegerSyntax(number string) bool { return !strings.ContainsAny(number, "
 
 // withIntegers rewrites numbers such as 7.0 and 1e3 as integers. data is valid JSON.
 func withIntegers(data []byte) (out []byte, changed bool) {
+	d := jsontext.NewDecoder(bytes.NewBuffer(data), json.DefaultOptionsV1())
 	copied := 0
-	for start, end := range numbers(data) {
-		if n, is := wholeNumber(string(data[start:end])); is {
-			out = strconv.AppendInt(append(out, data[copied:start]...), n, 10)
+	for token, err := d.ReadToken(); err == nil; token, err = d.ReadToken() {
+		if token.Kind() != '0' {
+			continue
+		}
+
+		number, end := token.String(), int(d.InputOffset())
+		if n, is := wholeNumber(number); is {
+			out = strconv.AppendInt(append(out, data[copied:end-len(number)]...), n, 10)
 			copied = end
 		}
 	}
@@ -150,25 +159,4 @@ func wholeNumber(number string) (n int64, is bool) {
 	}
 	exact, valid := new(big.Rat).SetString(number)
 	return int64(f), valid && exact.IsInt()
-}
-
-// numbers yields the start and the end of each number in valid JSON.
-func numbers(data []byte) iter.Seq2[int, int] {
-	return func(yield func(start, end int) bool) {
-		quoted := false
-		for i := 0; i < len(data); i++ {
-			switch c := data[i]; {
-			case c == '\\':
-				i++
-			case c == '"':
-				quoted = !quoted
-			case !quoted && (c == '-' || isDigit(c)):
-				end := len(data) - len(bytes.TrimLeft(data[i:], "+-.0123456789eE"))
-				if !yield(i, end) {
-					return
-				}
-				i = end - 1
-			}
-		}
-	}
 }

@@ -5,9 +5,11 @@ import (
 	"math/big"
 	"reflect"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/memory"
 )
 
 func TestEncodeJSONKeepsNumbersAndHTML(t *testing.T) {
@@ -52,6 +54,7 @@ func TestDecodeJSONAcceptsWholeNumbersForIntegers(t *testing.T) {
 
 func TestDecodeJSONKeepsTheDigitsOfAnInterfaceValue(t *testing.T) {
 	const large = json.Number("9007199254740993")
+	type named any
 	type base struct{ Small any }
 	type row struct {
 		base
@@ -62,6 +65,55 @@ func TestDecodeJSONKeepsTheDigitsOfAnInterfaceValue(t *testing.T) {
 	decodes(t, `[7,0.30000000000000004,9007199254740992,9007199254740993,null]`,
 		any([]any{7.0, 0.30000000000000004, 9007199254740992.0, large, nil}))
 	decodes(t, `{"a":{"b":1,"c":1152921504606846976}}`, map[string]any{"a": map[string]any{"b": 1.0, "c": json.Number("1152921504606846976")}})
+	decodes(t, `[7,9007199254740993]`, []named{7.0, large})
 	decodes(t, `{"Small":1,"Large":9007199254740993,"Typed":2,"Cells":{"a":{"V":3}}}`,
 		&row{base{1.0}, large, "2", map[string]struct{ V any }{"a": {3.0}}})
+}
+
+// color is a map key whose methods encoding/json ignores.
+type color int
+
+func (color) MarshalJSON() ([]byte, error) { return []byte(`"red"`), nil }
+
+func TestEncodeJSONCallsMethodsOfMapValues(t *testing.T) {
+	type wrapped struct{ Wei big.Int }
+	type quoted struct {
+		N json.Number `json:",string"`
+	}
+
+	for want, v := range map[string]any{
+		`{"eur":7}`:      map[string]big.Int{"eur": *big.NewInt(7)},
+		`{"eur":"1/3"}`:  map[string]big.Rat{"eur": *big.NewRat(1, 3)},
+		`[{"Wei":7}]`:    []any{wrapped{*big.NewInt(7)}},
+		`{"1":"red"}`:    map[color]color{1: 2},
+		`{"N":"7"}`:      quoted{"7"},
+		`{"a":null}`:     map[string]*big.Int{"a": nil},
+		`[1000,null,{}]`: []any{time.Microsecond, []int(nil), struct{}{}},
+	} {
+		for _, encode := range []func(any) ([]byte, error){messaging.EncodeJSON, messaging.EncodeJSONStrict} {
+			if got, err := encode(v); string(got) != want {
+				t.Errorf("%T: got %s and %v, want %s", v, got, err, want)
+			}
+		}
+	}
+}
+
+func TestOnlyNewMessagesRejectWhatJSONWouldLose(t *testing.T) {
+	type hidden struct{ cents int }
+	producer := messaging.Producer{Broker: new(memory.Broker), Source: "/shop"}
+
+	for lossy, v := range map[string]any{`{}`: hidden{7}, `[{}]`: []any{hidden{7}}, "\"\ufffd\"": "\xff"} {
+		if got, err := messaging.EncodeJSON(v); string(got) != lossy {
+			t.Errorf("%#v: got %s and %v, want %s", v, got, err, lossy)
+		}
+		if err := producer.PublishJSON(t.Context(), "t", "", v); messaging.Classify(err) != messaging.Hopeless {
+			t.Errorf("PublishJSON of %#v returns %v, want a permanent error", v, err)
+		}
+		if err := producer.PublishEvent(t.Context(), "t", messaging.Event{Type: "e"}, v); messaging.Classify(err) != messaging.Hopeless {
+			t.Errorf("PublishEvent of %#v returns %v, want a permanent error", v, err)
+		}
+	}
+
+	decodes(t, `{"cents":7}`, hidden{})
+	decodes(t, "\"\xff\"", "\ufffd")
 }

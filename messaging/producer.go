@@ -154,20 +154,20 @@ func Try(ctx context.Context, timeout time.Duration, f func(ctx context.Context)
 	}
 }
 
-// PublishJSON publishes v encoded as JSON.
+// PublishJSON publishes v, encoded by EncodeJSONStrict.
 func (p *Producer) PublishJSON(ctx context.Context, topic, key string, v any) error {
-	data, err := EncodeJSON(v)
+	data, err := EncodeJSONStrict(v)
 	if err != nil {
 		return Permanent(err)
 	}
 	return p.Publish(ctx, Message{Topic: topic, Key: key, Value: data})
 }
 
-// PublishEvent publishes an event whose data is data encoded as JSON, or e.Data if data is nil.
+// PublishEvent publishes an event whose data is data encoded by EncodeJSONStrict, or e.Data if data is nil.
 func (p *Producer) PublishEvent(ctx context.Context, topic string, e Event, data any) error {
 	if data != nil {
 		var err error
-		if e.Data, err = EncodeJSON(data); err != nil {
+		if e.Data, err = EncodeJSONStrict(data); err != nil {
 			return Permanent(err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // Enqueue adds a job if tx commits. Jobs with the same key run in order; the key may be empty.
 func Enqueue[In, Out any](ctx context.Context, tx *sql.Tx, t jobs.Type[In, Out], key string, data In) error {
-	encoded, err := messaging.EncodeJSON(data)
+	encoded, err := messaging.EncodeJSONStrict(data)
 	if err != nil {
 		return fmt.Errorf("encode %s job: %w", t.Name, err)
 	}

@@ -100,7 +100,7 @@ func (q *Queue) add(ctx context.Context, name string, data any, options []Option
 	if len(options) == 1 {
 		o = options[0]
 	}
-	encoded, err := messaging.EncodeJSON(data)
+	encoded, err := messaging.EncodeJSONStrict(data)
 	if err := errors.Join(checkName(name), o.check(q.Prioritized), err); err != nil {
 		return "", messaging.Permanent(err)
 	}

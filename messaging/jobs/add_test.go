@@ -88,7 +88,11 @@ func TestAddRejectsInvalidArguments(t *testing.T) {
 	_, noJSON := jobs.Type[float64, int]{Name: "a"}.Add(ctx, s.Queue, math.NaN())
 	_, twice := echo.Add(ctx, s.Queue, "", jobs.Options{}, jobs.Options{})
 	_, nowhere := echo.Add(ctx, jobs.NewQueue(s.Broker(), ""), "")
-	for i, err := range []error{unnamed, spaced, noJSON, twice, nowhere} {
+	_, noText := echo.Add(ctx, s.Queue, "\xff")
+	_, noFields := jobs.Type[error, int]{Name: "a"}.Add(ctx, s.Queue, errBoom)
+	flow := s.Workflow("")
+	echo.Step(flow, "\xff")
+	for i, err := range []error{unnamed, spaced, noJSON, noText, noFields, flow.Add(ctx), twice, nowhere} {
 		if messaging.Classify(err) != messaging.Hopeless || s.do("EXISTS jobs") != "0" {
 			t.Errorf("call %d: %v", i, err)
 		}

@@ -53,7 +53,7 @@ func (s *Step) ID() string { return s.id }
 // handler gets their results from Type.Results. Workflow.Add reports the errors.
 func (t Type[In, Out]) Step(w *Workflow, data In, after ...*Step) *Step {
 	s := &Step{workflow: w, id: stepID(w.id, t.Name, w.counts[t.Name]), typeName: t.Name, after: slices.Clone(after)}
-	s.data, s.err = messaging.EncodeJSON(data)
+	s.data, s.err = messaging.EncodeJSONStrict(data)
 	w.counts[t.Name]++
 	w.steps = append(w.steps, s)
 	return s
