@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"runtime/debug"
 	"sync"
 	"time"
 )
@@ -130,7 +129,7 @@ func (a *attempt) run(cancel context.CancelCauseFunc) {
 func (a *attempt) handle() (err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
+			err = newPanicError(v)
 		}
 	}()
 	if timeout := a.flight.policy.Timeout; timeout > 0 {

@@ -67,6 +67,29 @@ func TestDeadLetterExplainsTheFailure(t *testing.T) {
 	}
 }
 
+func TestCausesOfAPanicPrecedeItsStack(t *testing.T) {
+	const want = "panic: boom\ncaused by: root cause\ngoroutine "
+	value := hidingError{errors.New("root cause")}
+
+	for name, handler := range map[string]messaging.Handler{
+		"handler": func(context.Context, messaging.Message) error { panic(value) },
+		"batch":   messaging.Batch(1, time.Second, func(context.Context, []messaging.Message) error { panic(value) }),
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t, messaging.Message{})
+			b.Retry.Attempts = 1
+			b.Handler = handler
+			b.start()
+			time.Sleep(time.Minute)
+			b.end()
+
+			if got := b.broker.Published("orders.dead")[0].Headers["dead-error"]; !strings.HasPrefix(got, want) {
+				t.Errorf("%s: the error is %q, want it to begin with %q", name, got, want)
+			}
+		})
+	}
+}
+
 // sleeps returns a message for the handler sleep.
 func sleeps(id, duration string) messaging.Message {
 	return messaging.Message{ID: id, Value: []byte(duration)}

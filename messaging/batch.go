@@ -2,7 +2,6 @@ package messaging
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
 )
@@ -60,7 +59,7 @@ func (b *batcher) call(c *batchCall) {
 		defer close(c.ended)
 		defer func() {
 			if v := recover(); v != nil {
-				c.err = fmt.Errorf("panic: %v", v)
+				c.err = newPanicError(v)
 			}
 		}()
 		b.mu.Lock()
