@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"bytes"
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"encoding/json/jsontext"
@@ -37,7 +38,14 @@ func EncodeJSON(v any) ([]byte, error) { return marshal(v, encodeOptions) }
 // EncodeJSONStrict is like EncodeJSON, but returns an error where that would lose data: for invalid
 // UTF-8, for a struct whose fields are all unexported, and for conflicting or malformed tags. Tag a
 // field with `json:"-"` to omit it. PublishJSON, PublishEvent and typed jobs encode their data with it.
-func EncodeJSONStrict(v any) ([]byte, error) { return marshal(v, strictOptions) }
+func EncodeJSONStrict(v any) ([]byte, error) {
+	encoded, err := marshal(v, strictOptions)
+	if err != nil {
+		_, usual := EncodeJSON(v) // programs test for the error types of json.Marshal
+		return nil, cmp.Or(usual, err)
+	}
+	return encoded, nil
+}
 
 func marshal(v any, options jsonv2.Options) ([]byte, error) {
 	encoded, err := jsonv2.Marshal(v, options)
