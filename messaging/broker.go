@@ -38,6 +38,7 @@ type Subscription struct {
 
 	// The remaining fields apply only to a GroupSource.
 	Defaults *GroupDefaults
+	Types    []string
 	// KeepLease keeps the group's lease, if it has one. So does a Lease of 0.
 	KeepLease bool
 	// Joined, if not nil, is called by Subscribe with the source, so that a wrapper cannot hide its settings.
@@ -52,6 +53,9 @@ type Delivery struct {
 	Receipt any
 	// Skipped is set by a RuleSource for a message that does not match Rules.Filter. It is acknowledged without being processed.
 	Skipped bool
+	// Foreign is set by a GroupSource for a message that another member must process, and explains
+	// why. The message is returned after a delay, without using an attempt.
+	Foreign error
 	// Batch is not empty if the system delivers several messages with this value at once. They must run
 	// in order, and after one is postponed or dead-lettered, the system redelivers the later ones.
 	Batch string

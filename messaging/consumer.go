@@ -76,6 +76,13 @@ type Consumer struct {
 	// of attempts to Retry.Attempts, but never lowers it. It keeps the group's filter, and fails if the
 	// group has another order than its own. Even brief retries wait in the server, under its rules.
 	Defaults *GroupDefaults
+	// Types, if not empty, leaves a message to other members unless its header "type" is one of these,
+	// or is missing. It needs Millrace and a Group.
+	//
+	// From feature level 10, the server delivers no other messages, for up to 1,024 types and unless
+	// the group is EXCLUSIVE. If one arrives, the consumer logs it, and returns it without using an
+	// attempt. Its delay is random, up to 2 s or a quarter of its age, and at most 5 minutes.
+	Types []string
 }
 
 const (
@@ -116,6 +123,9 @@ func (c *Consumer) Run(ctx context.Context) error {
 	if operated && group == nil {
 		err = fmt.Errorf("%w: Defaults need Millrace and a Group", errors.ErrUnsupported)
 	}
+	if len(w.Types) > 0 && group == nil {
+		err = fmt.Errorf("%w: Types need Millrace and a Group", errors.ErrUnsupported)
+	}
 	if err != nil {
 		return errors.Join(err, source.Close())
 	}
@@ -154,6 +164,7 @@ func (c *Consumer) subscription() Subscription {
 	s := Subscription{
 		Topics: c.Topics, Group: c.Group, DeadLetter: c.DeadLetter, FromNow: c.FromNow,
 		Lease: c.Lease, Attempts: c.Retry.Attempts, Prefetch: c.Prefetch, Rules: c.Rules, Defaults: c.Defaults,
+		Types:   c.Types,
 		History: c.History, HistoryBytes: c.HistoryBytes, ConsumerIdle: c.ConsumerIdle, Logger: c.Logger,
 	}
 	if c.Policy != nil {

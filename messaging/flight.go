@@ -98,6 +98,10 @@ func (s *session) enqueue(ds []*Delivery, now time.Time) {
 // start runs the handler of a message. It dead-letters the message instead if it was delivered too often without a result, which
 // suggests that it crashes its handlers.
 func (s *session) start(f *flight) {
+	if f.Foreign != nil {
+		s.returnForeign(f)
+		return
+	}
 	if limit := f.policy.Retry.Attempts; limit > 0 && f.Attempt > limit {
 		f.Attempt-- // this delivery is not an attempt
 		s.bury(f, ErrDeliveries)

@@ -55,6 +55,11 @@ type Job struct {
 	Attempts      int // deliveries; the retries within a Consumer are added when it returns the job to the server
 	Consumer      string
 	Due, Finished time.Time
+	// Type is the job's header "type", and Started is the start of its last attempt. They need a History
+	// and feature level 10, and are known from the first delivery on.
+	Type    string
+	Started time.Time
+
 	Error         string // of the last failed attempt
 	Progress      string
 	Result        []byte

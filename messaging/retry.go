@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"context"
+	"math/rand/v2"
 	"slices"
 	"time"
 )
@@ -65,9 +66,40 @@ func (s *session) retry(f *flight, class Class, err error) {
 		s.retryHere(f)
 		return
 	}
-	f.postponedTo = now.Add(delay)
+	s.retryInSystem(f, now.Add(delay))
+}
+
+func (s *session) retryInSystem(f *flight, due time.Time) {
+	f.postponedTo = due
 	s.settle(f)
 	s.outcomes.postponements = append(s.outcomes.postponements, f)
+}
+
+// returnForeign returns a message that another member must process. If the system cannot delay the
+// message, it waits in the session, and the second call releases it.
+func (s *session) returnForeign(f *flight) {
+	if hasWaited := f.cause != nil; hasWaited {
+		s.forgetPostponed(f)
+		s.outcomes.releases = append(s.outcomes.releases, f)
+		return
+	}
+
+	s.Logger.Warn("returning a message without using an attempt", f.logArgs("err", f.Foreign)...)
+	f.cause = f.Foreign
+	f.at = time.Now().Add(foreignDelay(0)) // brief, because it occupies one of Prefetch
+	if s.canPostpone(f) {
+		s.retryInSystem(f, time.Now().Add(foreignDelay(time.Since(f.Time))))
+	} else {
+		s.retryHere(f)
+	}
+}
+
+// foreignDelay grows with a message's age, so that a backlog which no member accepts does not keep
+// them busy. It is random, because messages that come due together exceed the free slots of the
+// right member, and are all returned again.
+func foreignDelay(age time.Duration) time.Duration {
+	longest := max(age/4, 2*time.Second)
+	return min(longest-rand.N(longest/10*9), 5*time.Minute)
 }
 
 func (s *session) canPostpone(f *flight) bool {

@@ -24,6 +24,11 @@ type Rules struct {
 	// KeepFilter accepts the group's filter if Filter is empty. Otherwise Run fails if the group has one,
 	// because the consumer would miss messages.
 	KeepFilter bool
+	// ReplaceFilter lets Filter or Unset change the filter of a group that has consumers, or has
+	// delivered messages. Otherwise Run fails then, because the other members would miss messages.
+	// While the group's filter differs from Filter, the consumer returns the messages that do not
+	// match Filter, without using an attempt.
+	ReplaceFilter bool
 	// OrderBy delivers the messages with the same value in a field one at a time. It replaces the group's
 	// order, as do FairBy and PriorityBy. A group without an order is ordered by KeyField.
 	OrderBy string

@@ -22,6 +22,7 @@ const (
 	fieldKey      = messaging.KeyField
 	fieldUnique   = "unique"
 	fieldPriority = "priority"
+	fieldTenant   = "tenant"
 
 	sharedProducer = "jobs"
 	maxPriority    = 255
@@ -29,15 +30,18 @@ const (
 
 // Options are the options of one job.
 type Options struct {
-	// ID makes it safe to repeat an Add: the queue drops a job of any type whose ID it has seen within its
+	// ID makes it safe to repeat an Add: the queue drops a job whose type and ID it has seen within its
 	// deduplication window, by default 100 s. With a Delay, it drops the job until the other is due, for that
 	// window afterward, and until the other has left the history, by default a day after its end. Aborting
-	// a delayed job frees its ID, and its handler can add a successor under that ID, with the handler's context.
-	// A recurring job needs an ID, as the name of its schedule. Delayed and recurring jobs share one set of
-	// names, which is separate from the IDs of other jobs.
+	// a delayed job frees its ID. Its handler can add a successor of any type under that ID, with
+	// the handler's context.
 	//
-	// On a sharded topic, a job is a duplicate only if it also has the same Key. A recurring job
-	// replaces any delayed or recurring job with its name, so give them distinct IDs. A job with a
+	// A recurring job needs an ID, as the name of its schedule. Delayed and recurring jobs of all types
+	// share one set of names, which is separate from the IDs of other jobs. From feature level 10, Add
+	// fails if the name belongs to another type.
+	//
+	// On a sharded topic, a job is a duplicate only if it also has the same Key or Tenant. A recurring
+	// job replaces a delayed or recurring job with its name, so give them distinct IDs. A job with a
 	// Delay and one without are never duplicates, and a Delay of 0 is none: pass the result of
 	// time.Until even if it is negative. With a Delay but no ID, Add stops retrying shortly before
 	// the due time.
@@ -58,6 +62,8 @@ type Options struct {
 	//
 	// On a sharded topic, it applies within each shard.
 	Priority int
+	// Tenant is the customer or other party for whom the job runs. It needs Queue.Fair.
+	Tenant string
 	// Unique adds no job while one of the same type and value waits for its first delivery. Add
 	// then returns the ID of that job, which keeps its data, and so does a repeat with the same ID.
 	// Any delivery ends the wait, even if the worker returns the job without using an attempt. The
@@ -74,16 +80,17 @@ type Options struct {
 // If the server would ignore an option, Add adds nothing, and its error wraps
 // errors.ErrUnsupported. It rejects:
 //
-//   - Key on a prioritized queue, and on a sharded topic whose KEY is missing, or is another field
+//   - Key on a prioritized or fair queue, and on a sharded topic whose KEY is missing, or is another field
 //     of a job's format;
 //   - Priority on a queue that is not prioritized;
-//   - Key and Priority if the group sorts its jobs in another way, or has consumers and does not
-//     sort them, and if the stream has UNIQUEBY on that field;
+//   - Tenant on a queue that is not fair, and on a sharded topic whose KEY is not tenant;
+//   - Key, Priority and Tenant if the group sorts its jobs in another way, or has consumers and does
+//     not sort them, and if the stream has UNIQUEBY on that field;
 //   - Unique with a one-off Delay, on a sharded topic, on a stream with COMPACTBY or another
 //     UNIQUEBY, and while a group filters on another field.
 //
 // Add reads those settings with XQ.INFO, at most once a second. If that fails, it skips the checks
-// of Key and Priority.
+// of Key, Priority and Tenant.
 func (t Type[In, Out]) Add(ctx context.Context, q *Queue, data In, options ...Options) (id string, err error) {
 	id, err = q.add(ctx, t.Name, data, options)
 	if err != nil {
@@ -101,16 +108,16 @@ func (q *Queue) add(ctx context.Context, name string, data any, options []Option
 		o = options[0]
 	}
 	encoded, err := messaging.EncodeJSONStrict(data)
-	if err := errors.Join(checkName(name), o.check(q.Prioritized), err); err != nil {
+	if err := errors.Join(checkName(name), o.check(q), err); err != nil {
 		return "", messaging.Permanent(err)
 	}
-	if q.name == "" {
-		return "", messaging.Permanent(errNoName)
+	if err := q.checkFields(); err != nil {
+		return "", messaging.Permanent(err)
 	}
 	err = q.throughMiddleware(ctx, name, o.Key, encoded, func(ctx context.Context, headers map[string]string) (err error) {
 		e := q.entry(name, encoded, &o)
 		if !o.recurs() {
-			e.Fields = appendHeaders(e.Fields, headers)
+			e.Fields = appendHeaders(e.Fields, headers, &o)
 		}
 		id, err = q.send(ctx, e, &o)
 		return err
@@ -128,10 +135,16 @@ func (q *Queue) throughMiddleware(ctx context.Context, name, key string, encoded
 	return messaging.Chain(last, *q.middleware...)(marks.WithJobType(ctx, name), m)
 }
 
-// appendHeaders appends the headers whose names the format of jobs does not use.
-func appendHeaders(fields []string, headers map[string]string) []string {
+// appendHeaders appends the headers whose names the format of jobs does not use. A header may
+// supply the tenant of a job that has none.
+func appendHeaders(fields []string, headers map[string]string, o *Options) []string {
+	reserved := []string{fieldType, fieldData, fieldKey, fieldUnique, fieldPriority}
+	if o.Tenant != "" {
+		reserved = append(reserved, fieldTenant)
+	}
+
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
-		if !slices.Contains([]string{fieldType, fieldData, fieldKey, fieldUnique, fieldPriority}, name) {
+		if !slices.Contains(reserved, name) {
 			fields = append(fields, name, headers[name])
 		}
 	}
@@ -142,7 +155,7 @@ func appendHeaders(fields []string, headers map[string]string) []string {
 func (q *Queue) send(ctx context.Context, e millrace.Entry, o *Options) (id string, err error) {
 	due := time.Now().Add(o.Delay)
 	mayBeStored := false
-	err = messaging.Try(ctx, 0, func(ctx context.Context) (err error) {
+	err = messaging.Try(q.withShardKey(ctx), 0, func(ctx context.Context) (err error) {
 		if err := q.prepare(ctx, o); err != nil {
 			return err
 		}
@@ -166,7 +179,7 @@ func (q *Queue) send(ctx context.Context, e millrace.Entry, o *Options) (id stri
 // entry returns the entry for a job, without its delay.
 func (q *Queue) entry(name string, encoded []byte, o *Options) millrace.Entry {
 	e := millrace.Entry{
-		Topic: q.name, Fields: []string{fieldType, name, fieldData, string(encoded)},
+		Topic: q.name, Type: name, Fields: []string{fieldType, name, fieldData, string(encoded)},
 		ID: o.ID, Producer: sharedProducer, Every: o.Every, Cron: o.Cron, Zone: o.TimeZone, Once: true,
 	}
 	if o.ID == "" { // under other producers, so that these IDs do not displace the program's
@@ -181,12 +194,18 @@ func (q *Queue) entry(name string, encoded []byte, o *Options) millrace.Entry {
 	if o.Priority != 0 {
 		e.Fields = append(e.Fields, fieldPriority, strconv.Itoa(o.Priority))
 	}
+	if o.Tenant != "" {
+		e.Fields = append(e.Fields, fieldTenant, o.Tenant)
+	}
 	return e
 }
 
+// isSorted reports whether the job has an option by which the group must sort it.
+func (o *Options) isSorted() bool { return o.Key != "" || o.Priority != 0 || o.Tenant != "" }
+
 func (o *Options) recurs() bool { return o.Cron != "" || o.Every != 0 }
 
-func (o *Options) check(prioritized bool) error {
+func (o *Options) check(q *Queue) error {
 	recurs := o.recurs()
 	switch {
 	case o.Cron != "" && (o.Every != 0 || o.Delay > 0):
@@ -199,9 +218,13 @@ func (o *Options) check(prioritized bool) error {
 		return errors.New("a recurring job needs the option ID, so that each start does not add another schedule")
 	case o.Priority < 0 || o.Priority > maxPriority:
 		return fmt.Errorf("the option Priority is %d; the range is 0 to %d", o.Priority, maxPriority)
-	case o.Priority != 0 && !prioritized:
+	case q.Fair && (o.Key != "" || o.Priority != 0):
+		return unsupported("a queue that is Fair has neither Key nor Priority")
+	case o.Tenant != "" && !q.Fair:
+		return unsupported("Tenant needs a queue that is Fair")
+	case o.Priority != 0 && !q.Prioritized:
 		return unsupported("Priority needs a queue that is Prioritized")
-	case o.Key != "" && prioritized:
+	case o.Key != "" && q.Prioritized:
 		return unsupported("a queue that is Prioritized cannot keep the order of a Key")
 	case o.Unique != "" && o.Delay > 0 && !recurs:
 		return unsupported("the server does not check Unique for a job with a Delay; use ID to add it once")

@@ -31,7 +31,11 @@ func TestFormatOfAJob(t *testing.T) {
 	want(s.add(echo, "", jobs.Options{Key: "k", Unique: "u"}), `type echo data "" key k unique echo u`)
 	s.Prioritized = true
 	want(s.add(echo, "", jobs.Options{Priority: 255}), `type echo data "" priority 255`)
-	if foreign, own := s.do("XADD jobs IDMP jobs order-7 * type echo data 1"), s.add(echo, "", jobs.Options{ID: "order-7"}); foreign != own {
+	s.Prioritized, s.Fair = false, true
+	want(s.add(echo, "", jobs.Options{Tenant: "acme"}), `type echo data "" tenant acme`)
+
+	foreign := s.Broker().Client().Do(t.Context(), "XADD", "jobs", "IDMP", "jobs", "echo order-7", "*", "type", "echo", "data", 1).Val()
+	if own := s.add(echo, "", jobs.Options{ID: "order-7"}); foreign != own {
 		t.Errorf("the packages' job %s has the duplicate %s", foreign, own)
 	}
 }
@@ -42,12 +46,20 @@ func TestAddRejectsWhatTheServerWouldIgnore(t *testing.T) {
 	for _, row := range []struct {
 		setup       []string
 		prioritized bool
+		fair        bool
 		options     jobs.Options
 		want        string
 	}{
 		{options: jobs.Options{Priority: 1}, want: "needs a queue that is Prioritized"},
 		{prioritized: true, options: jobs.Options{Priority: 256}, want: "the range is 0 to 255"},
 		{prioritized: true, options: jobs.Options{Key: "k"}, want: "cannot keep the order"},
+		{options: jobs.Options{Tenant: "a"}, want: "needs a queue that is Fair"},
+		{fair: true, options: jobs.Options{Key: "k"}, want: "neither Key nor Priority"},
+		{fair: true, options: jobs.Options{Tenant: "a", Priority: 1}, want: "neither Key nor Priority"},
+		{fair: true, prioritized: true, want: "both Fair and Prioritized"},
+		{setup: []string{"XQ.TOPIC jobs KEY key"}, fair: true, options: jobs.Options{Tenant: "a"}, want: "a topic with KEY tenant"},
+		{setup: []string{group, "XQ.SET jobs GROUP workers ACKWAIT 100 ORDERBY key"}, fair: true, options: jobs.Options{Tenant: "a"}, want: "Tenant needs FAIRBY"},
+		{setup: []string{group, "XQ.SET jobs GROUP workers ACKWAIT 100 FAIRBY tenant"}, options: jobs.Options{Key: "k"}, want: "has FAIRBY tenant"},
 		{options: jobs.Options{Unique: "u", Delay: time.Hour}, want: "with a Delay"},
 		{options: jobs.Options{Cron: "@daily"}, want: "needs the option ID"},
 		{options: jobs.Options{ID: "i", Cron: "@daily", Delay: time.Hour}, want: "cannot be combined"},
@@ -69,6 +81,7 @@ func TestAddRejectsWhatTheServerWouldIgnore(t *testing.T) {
 			t.Parallel()
 			s := newFixture(t, row.setup...)
 			s.Prioritized = row.prioritized
+			s.Fair = row.fair
 			_, err := echo.Add(t.Context(), s.Queue, "", row.options)
 			if messaging.Classify(err) != messaging.Hopeless || !strings.Contains(err.Error(), row.want) {
 				t.Errorf("%+v: %v", row.options, err)

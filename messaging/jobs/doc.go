@@ -12,11 +12,13 @@
 //	key       optional; jobs with the same key run in order
 //	unique    optional; the type, a space, and Options.Unique
 //	priority  optional; 1 to 255
+//	tenant    optional; a fair queue serves its values in turn
 //
 // A Workflow adds jobs that wait for others. The server gives each a field for every dependency, whose name
 // has the type of that step (dependencies.go).
 //
-// Results are JSON too. The consumer group is "workers", and the IDMP producer of Options.ID is "jobs".
+// Results are JSON too. The consumer group is "workers". Options.ID becomes the IDMP ID of the type,
+// a space, and that ID, under the producer "jobs".
 //
 // Invariants:
 //

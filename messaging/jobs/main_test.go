@@ -103,10 +103,16 @@ func (s *fixture) add(kind jobs.Type[string, string], text string, options ...jo
 	return must.Get(kind.Add(s.t.Context(), s.Queue, text, options...))(s.t)
 }
 
+// result waits for a job of any type.
 func (s *fixture) result(id string) (string, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), waittest.Patience)
 	defer cancel()
-	return echo.Result(ctx, s.Queue, id)
+
+	result, err := echo.Result(ctx, s.Queue, id)
+	if job, _ := s.Job(ctx, id); job.Type != "" && job.Type != echo.Name {
+		return jobs.Type[string, string]{Name: job.Type}.Result(ctx, s.Queue, id)
+	}
+	return result, err
 }
 
 func (s *fixture) wantResult(id, want string) {
@@ -144,4 +150,15 @@ func (s *fixture) useGroup() {
 	id := s.do("XADD jobs * f v")
 	s.do("XREADGROUP GROUP workers earlier STREAMS jobs >")
 	s.do("XACK jobs workers " + id)
+}
+
+// awaitResult waits until a name finds a job with a result.
+func (s *fixture) awaitResult(name, want string) {
+	s.t.Helper()
+	waittest.NoError(s.t, func() error {
+		if job, err := s.Job(s.t.Context(), name); string(job.Result) != want {
+			return fmt.Errorf("want the result %s: %+v, %v", want, job, err)
+		}
+		return nil
+	})
 }

@@ -10,13 +10,16 @@ import (
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
+	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
-// This file makes sure that the server will honor a job's Key, Priority and Unique.
+// This file makes sure that the server will honor a job's Key, Priority, Tenant and Unique.
 
 // viewLife is how long a view is used. Reading one for each job would double the round trips.
 const viewLife = time.Second
+
+const fairOrder = "FAIRBY " + fieldTenant
 
 // view is a reply of XQ.INFO for the queue.
 type view struct {
@@ -27,7 +30,7 @@ type view struct {
 
 // prepare rejects the options that the queue's settings defeat, and sets UNIQUEBY if it is needed.
 func (q *Queue) prepare(ctx context.Context, o *Options) error {
-	if o.Key == "" && o.Priority == 0 && o.Unique == "" {
+	if !o.isSorted() && o.Unique == "" {
 		return nil
 	}
 	v := q.recentView(ctx)
@@ -62,7 +65,7 @@ func (q *Queue) readView(ctx context.Context) *view {
 	v := &view{Info: xqreply.InfoOf(reply), err: err, at: time.Now()}
 	if errcode.Is(err, errcode.NoSuchKey) {
 		v.err = nil
-		v.Layout = xqreply.Layout{Shards: q.broker.Shards, Key: fieldKey} // as the broker will create it
+		v.Layout = xqreply.Layout{Shards: q.broker.Shards, Key: q.shardKey()} // as the broker will create it
 	}
 	q.view.Store(v)
 	return v
@@ -86,6 +89,10 @@ func (v *view) checkOrder(o *Options) error {
 	switch {
 	case o.Priority != 0:
 		option, needs = "Priority", "PRIORITYBY "+fieldPriority
+	case o.Tenant != "" && v.Layout.Shards > 0 && v.Layout.Key != fieldTenant:
+		return unsupported("Tenant needs a plain stream, or a topic with KEY %s", fieldTenant)
+	case o.Tenant != "":
+		option, needs = "Tenant", fairOrder
 	case o.Key == "":
 		return nil
 	case v.Layout.Shards > 0 && v.Layout.Key == "":
@@ -107,6 +114,19 @@ func (v *view) checkOrder(o *Options) error {
 		return unsupported("%s needs %s in the group %q, which has %s", option, needs, Group, has)
 	}
 	return nil
+}
+
+// acceptsTenant reports whether the queue is fair, or is declared fair and is yet to be set up.
+func (q *Queue) acceptsTenant(ctx context.Context, tenant string) (bool, error) {
+	v := q.recentView(ctx)
+	if err := q.broker.Failure(v.err); err != nil && messaging.Classify(err) != messaging.Hopeless {
+		q.view.CompareAndSwap(v, nil) // so that the retry asks again
+		return false, err
+	}
+
+	group, _ := v.Group(Group)
+	isFair := q.Fair || queueopts.Sorting(group.Settings) == fairOrder
+	return isFair && v.checkOrder(&Options{Tenant: tenant}) == nil, nil
 }
 
 func (v *view) checkUnique() error {

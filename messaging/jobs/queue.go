@@ -6,13 +6,12 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
 // Group is the consumer group of typed jobs, which is also the default of the Node.js and Python packages.
 const Group = "workers"
-
-var errNoName = errors.New("the queue has no name")
 
 // Queue is a stream or a sharded topic with typed jobs. Its methods are safe for concurrent use, and
 // retry through outages. It needs Millrace.
@@ -24,6 +23,11 @@ type Queue struct {
 	//
 	//	millrace group set jobs workers --unset order-by
 	Prioritized bool
+	// Fair makes the queue serve the values of Options.Tenant in turn, so that the backlog of one does
+	// not delay the others. Jobs without a tenant share one turn. Such a queue has neither keys nor
+	// priorities. Set it before first use, in producers and workers, and convert an existing queue as
+	// for Prioritized. A sharded topic needs KEY tenant, which it gets if Broker.Shards creates it.
+	Fair bool
 
 	broker     *millrace.Broker
 	name       string
@@ -57,6 +61,28 @@ func NewQueue(b *millrace.Broker, name string) *Queue {
 // the job, unless that is recurring. Other changes are ignored. For a Workflow, middleware receives the last
 // step, and all steps get the headers.
 func (q *Queue) SetMiddleware(outermostFirst ...messaging.Middleware) { q.middleware = &outermostFirst }
+
+func (q *Queue) checkFields() error {
+	switch {
+	case q.name == "":
+		return errors.New("the queue has no name")
+	case q.Fair && q.Prioritized:
+		return errors.New("a queue cannot be both Fair and Prioritized")
+	}
+	return nil
+}
+
+// shardKey returns the KEY with which the queue is created, if the broker has Shards.
+func (q *Queue) shardKey() string {
+	if q.Fair {
+		return fieldTenant
+	}
+	return fieldKey
+}
+
+func (q *Queue) withShardKey(ctx context.Context) context.Context {
+	return marks.WithShardKey(ctx, q.name, q.shardKey())
+}
 
 // Broker returns the queue's broker, for example to configure its retention.
 func (q *Queue) Broker() *millrace.Broker { return q.broker }

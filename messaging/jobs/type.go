@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -28,7 +29,8 @@ type None = struct{}
 var ErrResultDropped = messaging.ErrResultDropped
 
 // Result blocks until a job is done or ctx is done. If the job is dead, parked, cancelled, unknown or blocked,
-// the error is a *messaging.JobError. A job without a result has the zero value.
+// the error is a *messaging.JobError. A job without a result has the zero value. From feature level 10,
+// a job of another type causes a permanent error.
 //
 // Result keeps waiting during an outage. It returns ErrResultDropped if the result was too large
 // or could not be encoded. A job that was cancelled before it was due is unknown. So is a finished
@@ -37,7 +39,13 @@ var ErrResultDropped = messaging.ErrResultDropped
 // failed dependency, and Job.Remaining counts those that have not succeeded.
 func (t Type[In, Out]) Result(ctx context.Context, q *Queue, id string) (result Out, err error) {
 	job, err := q.status.Wait(ctx, id)
+	if failed, is := errors.AsType[*messaging.JobError](err); is {
+		job = failed.Job
+	}
+
 	switch {
+	case job.Type != "" && job.Type != t.Name:
+		err = messaging.Permanent(fmt.Errorf("it has the type %q", job.Type))
 	case err != nil:
 		return result, err
 	case job.ResultDropped:

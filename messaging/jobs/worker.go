@@ -6,7 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/messaging"
@@ -23,14 +24,6 @@ const (
 	defaultConcurrency = 16
 )
 
-// unknownDelay returns the delay with which a job of an unknown type is returned. It grows with the
-// job's age, so that a backlog which no worker knows does not keep them busy. It is random, because
-// jobs that come due together exceed the free slots of the right worker, and are all returned again.
-func unknownDelay(age time.Duration) time.Duration {
-	longest := max(age/4, 2*time.Second)
-	return min(longest-rand.N(longest/10*9), 5*time.Minute)
-}
-
 // Runner is a worker for the jobs of a queue. Set its fields before Run.
 //
 // A refused connection is an ordinary failure, unlike in a plain messaging.Consumer. Only an
@@ -40,10 +33,9 @@ func unknownDelay(age time.Duration) time.Duration {
 // RetryAfter(Unavailable(err), delay). Other retries wait in the server however brief they are, and
 // so count toward a rate limit.
 //
-// In a rolling deployment, a worker can receive a type that it does not know. It logs the job, and
-// returns it without using an attempt. The delay is random, up to 2 s or a quarter of the job's
-// age, and at most 5 minutes. Meanwhile the job blocks its key, and does not absorb requests with
-// Options.Unique. If no worker will ever know the type, cancel the job.
+// A worker receives only the types for which it has handlers, so several services can share a queue.
+// A job whose type no worker knows waits without using an attempt, and blocks its key. Below feature
+// level 10, a worker receives other types too, and returns them; see messaging.Consumer.Types.
 //
 // Logger records outages, and failed attempts and dead letters with the job's ID and type.
 // messaging/README.md describes which settings of the group a worker changes.
@@ -64,6 +56,9 @@ type Runner struct {
 	// On a sharded topic it applies to each shard, which RatePerShard must confirm.
 	Rate         messaging.Rate
 	RatePerShard bool
+	// TenantLimit is the most jobs of one tenant that all workers together hold. It needs Queue.Fair.
+	// 0 keeps the group's setting.
+	TenantLimit int
 
 	queue    *Queue
 	handlers []Handler
@@ -76,13 +71,15 @@ func Worker(q *Queue, handlers ...Handler) *Runner { return &Runner{queue: q, ha
 // earlier only for errors that an operator must fix, as messaging.Consumer.Run does.
 func (r *Runner) Run(ctx context.Context) error {
 	types, err := r.types()
-	if err != nil {
+	if err := cmp.Or(r.checkFields(), err); err != nil {
 		return err
 	}
+
 	concurrency := cmp.Or(r.Concurrency, defaultConcurrency)
 	c := messaging.Consumer{
 		Broker: r.queue.broker, Topics: []string{r.queue.name}, Group: Group,
-		Handler: types.handle, Policy: types.policy, Classify: messaging.ClassifyMarked,
+		Types: slices.Collect(maps.Keys(types)), Policy: types.policy, Classify: messaging.ClassifyMarked,
+		Handler:     func(ctx context.Context, m messaging.Message) error { return types[typeOf(&m)].run(ctx, m) },
 		Retry:       messaging.Retry{Attempts: types.mostAttempts(), Min: defaultMinBackoff, Max: defaultMaxBackoff},
 		Concurrency: concurrency, Prefetch: cmp.Or(r.Prefetch, concurrency), Drain: r.Drain,
 		Logger: cmp.Or(r.Logger, slog.Default()), RetryLevel: slog.LevelWarn,
@@ -92,16 +89,24 @@ func (r *Runner) Run(ctx context.Context) error {
 	if r.queue.Prioritized {
 		c.Rules.PriorityBy = fieldPriority
 	}
-	return c.Run(ctx)
+	if r.queue.Fair {
+		c.Rules.FairBy = fieldTenant
+		c.Rules.KeyLimit = r.TenantLimit
+	}
+	return c.Run(r.queue.withShardKey(ctx))
+}
+
+func (r *Runner) checkFields() error {
+	if r.TenantLimit != 0 && !r.queue.Fair {
+		return errors.New("the worker's TenantLimit needs a queue that is Fair")
+	}
+	return r.queue.checkFields()
 }
 
 // handlers holds the Handler of each type, with its middleware and its number of attempts.
 type handlers map[string]Handler
 
 func (r *Runner) types() (handlers, error) {
-	if r.queue.name == "" {
-		return nil, errNoName
-	}
 	if len(r.handlers) == 0 {
 		return nil, errors.New("the worker has no handlers")
 	}
@@ -131,25 +136,16 @@ func (hs handlers) mostAttempts() (most int) {
 	return most
 }
 
-func (hs handlers) policy(m messaging.Message) messaging.Policy {
-	if h, known := hs[typeOf(&m)]; known {
-		return h.policy
-	}
-	return messaging.Policy{Retry: messaging.Retry{Attempts: -1}} // the limit is known only to its own workers
-}
+func (hs handlers) policy(m messaging.Message) messaging.Policy { return hs[typeOf(&m)].policy }
 
-func (hs handlers) handle(ctx context.Context, m messaging.Message) error {
-	name := typeOf(&m)
-	h, known := hs[name]
-	switch {
-	case name == "":
+// run is called with the zero Handler for an entry without a type.
+func (h Handler) run(ctx context.Context, m messaging.Message) error {
+	if h.name == "" {
 		return messaging.Permanent(errors.New("not a typed job: it needs the fields type and data"))
-	case !known:
-		unknown := messaging.Unavailable(fmt.Errorf("this worker has no handler for the job type %q", name))
-		return messaging.RetryAfter(unknown, unknownDelay(time.Since(m.Time)))
 	}
-	info := Info{ID: messaging.JobID(ctx), Type: name, Key: m.Key, Attempt: m.Attempt}
-	return h.handle(context.WithValue(marks.WithJobType(ctx, name), currentKey{}, currentJob{info, m.Headers}), m)
+
+	info := Info{ID: messaging.JobID(ctx), Type: h.name, Key: m.Key, Tenant: m.Headers[fieldTenant], Attempt: m.Attempt}
+	return h.handle(context.WithValue(marks.WithJobType(ctx, h.name), currentKey{}, currentJob{info, m.Headers}), m)
 }
 
 // typeOf returns the type of a job. An entry without the field data has no headers, and so no type.
@@ -160,6 +156,7 @@ type Info struct {
 	ID      string // the same in every attempt; for a delayed or recurring job, not the ID that Add returns
 	Type    string
 	Key     string
+	Tenant  string
 	Attempt int // from 1
 }
 

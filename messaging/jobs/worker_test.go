@@ -89,6 +89,7 @@ func TestWorkerRejectsWhatItCannotServe(t *testing.T) {
 		"needs a Name":           {handlers: []jobs.Handler{{}}},
 		"has PRIORITYBY p":       {[]string{group, "XQ.SET jobs GROUP workers ACKWAIT 100 PRIORITYBY p"}, one},
 		"has ORDERBY customer":   {[]string{group, "XQ.SET jobs GROUP workers ACKWAIT 100 ORDERBY customer"}, one},
+		"the queue is fair":      {[]string{group, "XQ.SET jobs GROUP workers ACKWAIT 100 FAIRBY tenant"}, one},
 		"a plain consumer group": {[]string{group, "XADD jobs * f v", "XREADGROUP GROUP workers c STREAMS jobs >"}, one},
 	} {
 		s := newFixture(t, row.setup...)
@@ -191,9 +192,10 @@ func TestRecreatedGroupRunsNoFinishedJobAgain(t *testing.T) {
 	s.wantResult(s.add(echo, "", ordered), "2")
 }
 
+// An EXCLUSIVE group ignores TYPES, as does a server below feature level 10.
 func TestUnknownTypeWaitsForItsWorker(t *testing.T) {
 	t.Parallel()
-	s := newFixture(t)
+	s := newFixture(t, "XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 30000 ORDERBY key EXCLUSIVE")
 	newer := withAttempts("newer", 5)
 	stop := s.work(newer.Handle(fails))
 	id := s.add(newer, "done")
@@ -344,7 +346,7 @@ func TestProgressMiddlewareAndAbort(t *testing.T) {
 	}}
 	s.start(w)
 	id := s.add(echo, "", jobs.Options{Key: "k"})
-	waittest.Until(t, "the progress", func() bool { return must.Get(s.Job(t.Context(), id))(t).Progress == "{"+id+" echo k 1}" })
+	waittest.Until(t, "the progress", func() bool { return must.Get(s.Job(t.Context(), id))(t).Progress == "{"+id+" echo k  1}" })
 	must.Get(s.Abort(t.Context(), id))(t)
 	if got := <-ended; got != "echo: the job was cancelled" {
 		t.Errorf("the middleware saw %q", got)

@@ -37,6 +37,9 @@ type Step struct {
 	// Key and Priority are those of Options. The order of a Key counts from the end of the wait.
 	Key      string
 	Priority int
+	// Tenant is that of Options. On a fair queue, a step without Key, Priority and Tenant inherits the
+	// tenant of the job whose handler passes its context to Workflow.Add.
+	Tenant string
 
 	workflow     *Workflow
 	id, typeName string
@@ -72,8 +75,8 @@ func (w *Workflow) Add(ctx context.Context) error {
 
 func (w *Workflow) add(ctx context.Context) error {
 	q := w.queue
-	if q.name == "" {
-		return messaging.Permanent(errNoName)
+	if err := q.checkFields(); err != nil {
+		return messaging.Permanent(err)
 	}
 	for _, s := range w.steps {
 		if err := s.check(); err != nil {
@@ -94,28 +97,62 @@ func (s *Step) check() error {
 	if len(s.after) > maxDependencies { // the server would reject only this step
 		return fmt.Errorf("it waits for %d steps; the limit is %d", len(s.after), maxDependencies)
 	}
-	return errors.Join(checkName(s.typeName), s.options().check(s.workflow.queue.Prioritized), s.err)
+	return errors.Join(checkName(s.typeName), s.options().check(s.workflow.queue), s.err)
 }
 
-func (s *Step) options() *Options { return &Options{ID: s.id, Key: s.Key, Priority: s.Priority} }
+func (s *Step) options() *Options {
+	return &Options{ID: s.id, Key: s.Key, Priority: s.Priority, Tenant: s.Tenant}
+}
 
-// send adds the steps, each with the headers, and retries.
-func (w *Workflow) send(ctx context.Context, headers map[string]string) error {
-	q, entries := w.queue, make([]millrace.WaitingEntry, len(w.steps))
+// entries returns the steps, each with the headers, if the server will honor their options.
+func (w *Workflow) entries(ctx context.Context, headers map[string]string) ([]millrace.WaitingEntry, error) {
+	q := w.queue
+	inherited, err := w.inheritedTenant(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	entries := make([]millrace.WaitingEntry, len(w.steps))
 	for i, s := range w.steps {
-		entries[i] = millrace.WaitingEntry{Name: s.id, Always: s.Always, Fields: appendHeaders(q.entry(s.typeName, s.data, s.options()).Fields, headers)}
+		o := s.options()
+		if err := q.prepare(ctx, o); err != nil {
+			return nil, err
+		}
+		if !o.isSorted() {
+			o.Tenant = inherited
+		}
+
+		fields := appendHeaders(q.entry(s.typeName, s.data, o).Fields, headers, o)
+		entries[i] = millrace.WaitingEntry{Name: s.id, Always: s.Always, Fields: fields}
 		for _, on := range s.after {
 			entries[i].After = append(entries[i].After, on.id)
 		}
 	}
+	return entries, nil
+}
+
+// inheritedTenant returns the tenant of the handler's job, or "" if the workflow's queue is not fair.
+func (w *Workflow) inheritedTenant(ctx context.Context) (string, error) {
+	tenant := Current(ctx).Tenant
+	if tenant == "" {
+		return "", nil
+	}
+	if accepts, err := w.queue.acceptsTenant(ctx, tenant); !accepts {
+		return "", err
+	}
+	return tenant, nil
+}
+
+// send adds the steps, each with the headers, and retries.
+func (w *Workflow) send(ctx context.Context, headers map[string]string) error {
 	mayBeStored := false
-	err := messaging.Try(ctx, 0, func(ctx context.Context) error {
-		for _, s := range w.steps {
-			if err := q.prepare(ctx, s.options()); err != nil {
-				return err
-			}
+	err := messaging.Try(w.queue.withShardKey(ctx), 0, func(ctx context.Context) error {
+		entries, err := w.entries(ctx, headers)
+		if err != nil {
+			return err
 		}
-		err := q.broker.AddWorkflow(ctx, q.name, Group, entries)
+
+		err = w.queue.broker.AddWorkflow(ctx, w.queue.name, Group, entries)
 		mayBeStored = mayBeStored || messaging.Classify(err) != messaging.Hopeless
 		return err
 	})

@@ -58,7 +58,8 @@ type Broker struct {
 	sharer  sharer
 	warned  sync.Map                  // the topics for which warnOfWindow has logged
 	slow    atomic.Pointer[time.Time] // when a large write last came close to the client's timeout
-	dedupAt atomic.Int64              // the Unix time until which the server is assumed to lack DEDUP
+
+	dedup, sameType optionProbe // options of XQ.SCHEDULE
 
 	mu         sync.Mutex
 	server     *capabilities     // nil if not known yet

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -128,6 +129,19 @@ func (s serverInfo) capabilities() *capabilities {
 	}
 	return &capabilities{idempotent: since(8, 6), claims: since(8, 4), nacks: since(8, 8), maxCount: since(8, 10), maxIDMPSize: 10_000}
 }
+
+// optionProbe remembers that the server has rejected an option of a command. The option is tried
+// again each minute, because the cluster may have been upgraded.
+type optionProbe struct {
+	retryAt atomic.Int64 // Unix seconds
+}
+
+func (p *optionProbe) isDue() bool { return time.Now().Unix() >= p.retryAt.Load() }
+
+func (p *optionProbe) noteRejection() { p.retryAt.Store(time.Now().Add(time.Minute).Unix()) }
+
+// lacksOption reports whether an error can mean that the server's version or feature level is too low.
+func lacksOption(err error) bool { return errcode.Is(err, errcode.Syntax) || errcode.IsBelowLevel(err) }
 
 // Failure marks err as permanent unless it is transient, and drops the cached capabilities and settings of the server.
 func (b *Broker) Failure(err error) error {

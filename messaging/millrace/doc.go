@@ -27,6 +27,8 @@
 //  2. Adds that share a round trip succeed, fail and are cancelled independently.
 //  3. A member removes no setting of its group that it does not name, except the order that a named one
 //     replaces. It follows the settings that the group has.
+//  4. A member changes the filter of a group in use only with Rules.ReplaceFilter. It neither processes nor
+//     acknowledges a message that is meant for another member.
 //
-// It imports messaging, failover, marks, errcode and xqreply.
+// It imports messaging, failover, marks, errcode, groupfilter and xqreply.
 package millrace

@@ -111,6 +111,11 @@ func (m *member) follow(ctx context.Context) {
 
 // annotate sets the fields of a delivery that depend on the group's settings.
 func (m *member) annotate(d *messaging.Delivery, e *entry) {
+	d.Foreign = m.foreignReason(d, e)
+	if m.servesTenants() { // a topic's KEY is then the tenant, whose jobs have no order
+		d.Key, _ = e.first(fieldKey)
+	}
+
 	r := m.rulesOf(d.Topic)
 	value, ordered := e.first(r.orderBy)
 	if ordered && r.batch > 1 {

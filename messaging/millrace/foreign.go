@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/streams"
@@ -31,6 +30,9 @@ type Entry struct {
 	Once bool
 	// RandomID means that no later call has this ID, so that the window need not keep it for a Delay.
 	RandomID bool
+	// Type is the value of the field type, for a typed job. The same ID then adds an entry for each type.
+	// From feature level 10, the name of a schedule is rejected while another type has it.
+	Type string
 }
 
 // AddEntry makes a single attempt to add or schedule an entry, and returns its entry ID or the name of
@@ -62,7 +64,7 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 		id = e.ID
 		err = b.Failure(b.scheduleEntry(ctx, &e, slices.Concat(when, []any{"*"}, fields)))
 	} else {
-		add := addCommand(e.Topic, cmp.Or(e.Producer, producer(e.ID)), e.ID, fields, l.addOptions()...)
+		add := addCommand(e.Topic, cmp.Or(e.Producer, producer(e.ID)), e.idempotentID(), fields, l.addOptions()...)
 		id, err = b.addOne(ctx, e.Topic, l, add)
 	}
 	switch {
@@ -81,19 +83,20 @@ func (b *Broker) AddEntry(ctx context.Context, e Entry) (id string, err error) {
 
 // scheduleDeduplicated runs XQ.SCHEDULE with DEDUP. It returns false if the entry needs no DEDUP, or the server lacks it.
 func (b *Broker) scheduleDeduplicated(ctx context.Context, e *Entry, fields []any) (handled bool, _ error) {
-	if e.Delay == 0 || e.RandomID || e.recurs() || time.Now().Unix() < b.dedupAt.Load() {
+	if e.Delay == 0 || e.RandomID || e.recurs() || !b.dedup.isDue() {
 		return false, nil
 	}
-	command := []any{"XQ.SCHEDULE", e.Topic, e.ID, "DEDUP"}
+	options := []any{"DEDUP"}
 	if e.Once {
-		command = append(command, "ONCE")
+		options = append(options, "ONCE")
 	}
 	if job := runningJob(ctx, e.Topic); job != "" {
-		command = append(command, "EXCEPT", job)
+		options = append(options, "EXCEPT", job)
 	}
-	err := b.client.Do(ctx, slices.Concat(command, []any{"IN", millis(max(e.Delay, 0)), "*"}, fields)...).Err()
-	if errcode.Is(err, errcode.Syntax) || errcode.IsBelowLevel(err) { // version 0.8, or a later one at level 8
-		b.dedupAt.Store(time.Now().Add(time.Minute).Unix())
+
+	err := b.sendSchedule(ctx, e, slices.Concat(options, []any{"IN", millis(max(e.Delay, 0)), "*"}, fields))
+	if lacksOption(err) { // version 0.8, or a later one at level 8
+		b.dedup.noteRejection()
 		return false, nil
 	}
 	return true, err
@@ -115,11 +118,40 @@ func runningJob(ctx context.Context, topic string) string {
 // scheduleEntry runs XQ.SCHEDULE, with ONCE if the entry allows it. Without ONCE, a node that was
 // frozen can run an abandoned attempt after its retry has become due.
 func (b *Broker) scheduleEntry(ctx context.Context, e *Entry, args []any) error {
-	command := []any{"XQ.SCHEDULE", e.Topic, e.ID}
 	if e.Once && !e.recurs() {
-		command = append(command, "ONCE")
+		args = append([]any{"ONCE"}, args...)
 	}
-	return b.client.Do(ctx, append(command, args...)...).Err()
+	return b.sendSchedule(ctx, e, args)
+}
+
+// sendSchedule runs XQ.SCHEDULE. For a typed job it adds SAMETYPE, unless the server lacks that.
+func (b *Broker) sendSchedule(ctx context.Context, e *Entry, args []any) error {
+	send := func(options ...any) error {
+		return b.client.Do(ctx, slices.Concat([]any{"XQ.SCHEDULE", e.Topic, e.ID}, options, args)...).Err()
+	}
+	if !e.sharesIDs() || !b.sameType.isDue() {
+		return send()
+	}
+
+	if err := send("SAMETYPE"); !lacksOption(err) {
+		return err
+	}
+	err := send()
+	if !lacksOption(err) { // otherwise another option may have been the cause
+		b.sameType.noteRejection()
+	}
+	return err
+}
+
+// sharesIDs reports whether a job of another type can have the entry's ID.
+func (e *Entry) sharesIDs() bool { return e.Type != "" && !e.RandomID }
+
+// idempotentID returns the ID for XADD.
+func (e *Entry) idempotentID() string {
+	if e.sharesIDs() {
+		return e.Type + " " + e.ID
+	}
+	return e.ID
 }
 
 func (e *Entry) recurs() bool { return e.Cron != "" || e.Every != 0 }

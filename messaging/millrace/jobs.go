@@ -105,6 +105,7 @@ func jobOf(reply *redis.Cmd) (messaging.Job, error) {
 	}
 	job := messaging.Job{
 		ID: j.ID, State: messaging.JobState(j.State), Consumer: j.Consumer, Due: optionalTime(j.Due), Finished: optionalTime(j.Finished),
+		Type: j.Type, Started: optionalTime(j.Started),
 		Error: j.Error, ResultDropped: j.ResultDropped, DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
 	}
 	if j.Waits != nil {

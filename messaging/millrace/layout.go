@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 )
 
 // layout describes how the server stores a topic. The zero value is a plain stream.
@@ -139,5 +140,5 @@ func (b *Broker) newLayout(ctx context.Context, topic string) (layout, error) {
 	if b.Shards == 0 {
 		return layout{}, nil
 	}
-	return layout{shards: b.Shards, key: fieldKey}, nil
+	return layout{shards: b.Shards, key: cmp.Or(marks.ShardKey(ctx, topic), fieldKey)}, nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"time"
@@ -29,6 +28,7 @@ func (m *member) Receive(ctx context.Context, limit int) ([]*messaging.Delivery,
 		receive = m.receiveSerial
 	}
 	out, err := receive(ctx, limit)
+	m.acceptLeftovers(ctx, out)
 	m.markSuspects(ctx, out)
 	return out, err
 }
@@ -65,12 +65,7 @@ func (m *member) receive(ctx context.Context, limit int) (out []*messaging.Deliv
 		command = append(command, "claim", lease.Milliseconds())
 	}
 	block := m.maxBlock() / time.Duration(max(1, len(m.s.Topics)/len(topics)))
-	if m.role.strict {
-		// The longest-blocked reader gets a job. With a fixed timeout, that can always be a worker that
-		// must return the job. The packages for Node.js and Python use the same range.
-		block = min(block, 250*time.Millisecond+rand.N(250*time.Millisecond))
-	}
-	out, err = m.reader.read(ctx, command, block, topics, slices.Repeat([]string{">"}, len(topics)))
+	out, err = m.readNew(ctx, command, block, topics)
 	switch {
 	case errcode.Is(err, errcode.NoGroup):
 		if err := m.rejoin(ctx); err != nil {

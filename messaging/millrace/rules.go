@@ -21,6 +21,9 @@ func checkRules(s *messaging.Subscription, has *capabilities) (*filter.Filter, e
 	if s.Rules.NeedServer() && (s.Group == "" || !has.millrace) {
 		return nil, fmt.Errorf("%w: all Rules except Filter need a Group, and Millrace", errors.ErrUnsupported)
 	}
+	if len(s.Types) > 0 && !has.millrace {
+		return nil, needsJobs("a worker with Types", errNotMillrace)
+	}
 	return filter.ByField(s.Rules.Filter)
 }
 

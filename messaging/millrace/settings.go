@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/groupfilter"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/messaging"
@@ -60,7 +61,7 @@ func (m *member) configureGroup(ctx context.Context, topic string, l layout) err
 		l = m.joinFeed(ctx, topic, l, stream, group)
 	}
 	c := m.planChange(topic, l, group)
-	if err := m.checkChange(c, stream, group); err != nil {
+	if err := m.checkChange(topic, c, stream, group); err != nil {
 		return messaging.Permanent(fmt.Errorf("group %q of %q %w", m.s.Group, topic, err))
 	}
 	if err := m.setDefaultRetention(ctx, topic, group); err != nil { // first, so that a crash cannot skip it
@@ -97,6 +98,9 @@ func (m *member) alterGroup(ctx context.Context, topic string, c *change) error 
 // isUnused reports whether a group has delivered nothing. Its creator may have crashed, be about to set
 // it up, or have left that to the workers.
 func isUnused(g xqreply.Group) bool { return g.Deliveries == 0 && g.Pending == 0 }
+
+// servesTenants reports whether the member is the worker of a fair queue of typed jobs.
+func (m *member) servesTenants() bool { return m.role.strict && m.s.Rules.FairBy == fieldTenant }
 
 func (m *member) namesLease() bool { return m.s.Lease != 0 && !m.s.KeepLease }
 
@@ -171,13 +175,13 @@ func (m *member) planDeadLetters(c *change, topic string, unused bool) {
 
 // checkChange returns an error if the member cannot work with the settings that the group keeps, or
 // would change what its other workers rely on.
-func (m *member) checkChange(c *change, stream xqreply.Info, group xqreply.Group) error {
-	if terms, filtered := queueopts.Get(c.kept(), "FILTER"); filtered && !m.role.keepsFilter {
-		return fmt.Errorf("has FILTER %s, so this consumer would miss messages; name it in Rules.Filter or Rules.Unset, or set Rules.KeepFilter",
-			strings.Join(terms, " "))
+func (m *member) checkChange(topic string, c *change, stream xqreply.Info, group xqreply.Group) error {
+	if err := m.checkFilter(c, group); err != nil || !m.role.strict {
+		return err
 	}
-	if !m.role.strict {
-		return nil
+
+	if m.servesTenants() && stream.Layout.Shards > 0 && stream.Layout.Key != fieldTenant {
+		return fmt.Errorf("is in a sharded topic, which needs KEY %s to be fair; use another topic", fieldTenant)
 	}
 	needs := cmp.Or(queueopts.Sorting(c.named), queueopts.Sorting(c.defaults))
 	needsField, ordered := strings.CutPrefix(needs, "ORDERBY ")
@@ -189,9 +193,39 @@ func (m *member) checkChange(c *change, stream xqreply.Info, group xqreply.Group
 		return errors.New("is in use as a plain consumer group; set Lease to turn it into a work queue")
 	}
 	if has := queueopts.Sorting(c.former); has != "" && has != needs {
-		return fmt.Errorf("has %s, but this worker needs %s; declare the same order in all workers, or unset it", has, cmp.Or(needs, "none"))
+		return fmt.Errorf("has %s, but this worker needs %s; %s", has, cmp.Or(needs, "none"), m.orderAdvice(topic, c.former))
 	}
 	return nil
+}
+
+func (m *member) checkFilter(c *change, group xqreply.Group) error {
+	if hasAny(c.kept(), "FILTER") && !m.role.keepsFilter {
+		return fmt.Errorf("has %s, so this consumer would miss messages; use a Group of its own, name the filter in Rules.Filter, "+
+			"or set Rules.KeepFilter", groupfilter.Describe(group))
+	}
+
+	if c.names("FILTER") && groupfilter.Conflicts(group, m.filter) && !m.s.Rules.ReplaceFilter {
+		return fmt.Errorf("is in use with %s, and this consumer would change that for all members; use a Group of its own, "+
+			"or set Rules.ReplaceFilter", groupfilter.Describe(group))
+	}
+	return nil
+}
+
+// orderAdvice returns the remedies for a group whose order differs from the member's.
+func (m *member) orderAdvice(topic string, settings []string) string {
+	var flags []string
+	for _, name := range []string{"ORDERBY", "BATCH", "FAIRBY", "KEYLIMIT", "KEYRATE", "PRIORITYBY"} {
+		if hasAny(settings, name) {
+			flags = append(flags, queueopts.Group.Find(name).Values[0].Flag)
+		}
+	}
+
+	declare := "declare the same order in all workers"
+	if hasAny(settings, "FAIRBY") {
+		declare = "the queue is fair, so declare that in all workers"
+	}
+	return fmt.Sprintf("%s, or stop them and convert the queue: millrace group set %s %s --unset %s",
+		declare, topic, m.s.Group, strings.Join(flags, ","))
 }
 
 // setDefaultRetention applies GroupDefaults.DeleteAcked.

@@ -149,7 +149,7 @@ func (m *member) markCancelled(ctx context.Context, lost []*messaging.Delivery) 
 func (m *member) markSuspects(ctx context.Context, ds []*messaging.Delivery) {
 	var last []*messaging.Delivery
 	for _, d := range ds {
-		if d.Attempt < 2 {
+		if d.Attempt < 2 || d.Foreign != nil {
 			continue
 		}
 		limit := m.s.Attempts

@@ -48,6 +48,7 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	}
 	m := &member{Broker: b, reader: reader, filter: wanted, s: s, role: role, has: has, name: memberName()}
 	m.layouts, m.feedChecks = map[string]layout{}, map[string]feedCheck{}
+	m.types.set(s.Types)
 	m.reader.layoutOf = m.layoutOf
 	m.reader.annotate = m.annotate
 	m.rules.Store(&groupRules{messaging.GroupSettings{Lease: s.Lease}, s.Lease, map[string]topicRules{}})
@@ -79,6 +80,7 @@ type member struct {
 	reader  reader
 	s       messaging.Subscription
 	filter  *filter.Filter
+	types   typeSelection
 	has     *capabilities
 	name    string
 	role    role

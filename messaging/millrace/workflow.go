@@ -8,7 +8,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
 )
@@ -59,7 +58,7 @@ func (b *Broker) AddWorkflow(ctx context.Context, topic, group string, entries [
 	switch {
 	case err == nil:
 		return nil
-	case errcode.Is(err, errcode.Syntax), errcode.IsBelowLevel(err):
+	case lacksOption(err):
 		return needsWorkflows(err)
 	}
 	return b.explain(ctx, b.Failure(err), slices.Values(commands))

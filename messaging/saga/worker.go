@@ -33,7 +33,10 @@ func newWorker[S any](g *Saga[S]) *worker[S] {
 	w.Broker, w.Topics, w.Group = checkedBroker{g.Store.Broker, g.Store}, g.Store.Topics(), Group
 	w.FromNow, w.DeadLetter = false, ""
 	w.Policy, w.Defaults = nil, nil // they could limit the attempts
-	w.Rules = messaging.Rules{Filter: w.Rules.Filter, KeepFilter: w.Rules.KeepFilter, Unset: w.Rules.Unset}
+	w.Rules = messaging.Rules{
+		Filter: w.Rules.Filter, KeepFilter: w.Rules.KeepFilter, ReplaceFilter: w.Rules.ReplaceFilter, Unset: w.Rules.Unset,
+	}
+	w.Types = nil
 	w.Retry.Attempts = -1 // a step that runs out of attempts must be undone; a dead letter would leave the saga unfinished
 	w.Handler, w.Classify = w.handle, w.class
 	return w

@@ -38,3 +38,16 @@ func JobType(ctx context.Context) string {
 	name, _ := ctx.Value(jobTypeKey{}).(string)
 	return name
 }
+
+type shardKeyKey struct{ topic string }
+
+// WithShardKey returns a context in which a missing topic gets this KEY, if it is created with shards.
+func WithShardKey(ctx context.Context, topic, field string) context.Context {
+	return context.WithValue(ctx, shardKeyKey{topic}, field)
+}
+
+// ShardKey returns the value of WithShardKey for a topic, or "".
+func ShardKey(ctx context.Context, topic string) string {
+	field, _ := ctx.Value(shardKeyKey{topic}).(string)
+	return field
+}
