@@ -13,6 +13,8 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/cmd/millrace/consume"
+	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/internal/state/groupfilter"
 )
 
 func newConsume() *cobra.Command {
@@ -59,6 +61,9 @@ func newConsume() *cobra.Command {
 		"  - If the user has permission, a new group gets --consumer-idle 1h, which\n" +
 		"    deletes the consumers of dead workers. In an existing group, only the\n" +
 		"    settings that you pass change.\n" +
+		"  - --filter changes the filter of a group that is in use only together with\n" +
+		"    --replace-filter. While the group has another filter, the worker returns the\n" +
+		"    jobs that do not match its own, without using an attempt.\n" +
 		"  - On a stream that is compacted, or has a retention limit without ACKED,\n" +
 		"    --exec needs a work queue. It converts a plain group that has delivered\n" +
 		"    nothing, and rejects any other until you pass --ack-wait.\n" +
@@ -89,12 +94,20 @@ func newConsume() *cobra.Command {
 	flags.VarP(numberFlag(&o.Count, 1, math.MaxInt), "count", "n", "exit after this many deliveries")
 	flags.Var(lengthFlag(&o.Idle), "idle-exit", "exit after this `duration` without a job")
 	flags.Var(lengthFlag(&o.ClaimAfter), "claim-after", "in a plain group, claim entries that are idle for this `duration`")
+	replacesFilter := flags.Bool("replace-filter", false, "let --filter change the filter of a group that is in use")
 	format, settings := c.asks().addEntryFormat(), newSettingFlags(admin.GroupSettings)
 	return c.runs(func(args []string) error {
 		change, err := settings.parse()
 		if err := cmp.Or(c.require("group"), err); err != nil {
 			return err
 		}
+		if o.Filter, err = filter.New(groupfilter.Terms(change.Set)); err != nil {
+			return usageError{fmt.Errorf("--filter: %w", err)}
+		}
+		if *replacesFilter && o.Filter == nil {
+			return usageError{errors.New("--replace-filter needs --filter")}
+		}
+
 		o.Stream, o.Handle = args[0], consume.Print(c.OutOrStdout(), format())
 		var ackWait time.Duration
 		switch {
@@ -115,6 +128,12 @@ func newConsume() *cobra.Command {
 		}
 		return c.connected(func(s *client.Session) error {
 			c.outlastOutages(s)
+			if !*replacesFilter {
+				if err := consume.CheckFilter(c.Context(), s, o); err != nil {
+					return err
+				}
+			}
+
 			a := admin.Admin{Session: s, Confirm: c.confirm, Caution: c.caution}
 			notice, err := a.Join(c.Context(), o.Stream, o.Group, change, ackWait)
 			if notice != "" {

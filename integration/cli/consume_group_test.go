@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 func TestConsumeRetriesAKeyBeforeItsTombstone(t *testing.T) {
@@ -116,6 +117,38 @@ func TestGroupThatExpiresIsNotReported(t *testing.T) {
 		sh.Succeeds("millrace stream create s --max-len 1000")
 		if out := sh.Succeeds("millrace group create s g --ack-wait 1s --group-idle 1h"); strings.Contains(out, "group delete") {
 			sh.Errorf("got %q, want no advice", out)
+		}
+	})
+}
+
+func TestConsumeReplacesAFilterInUseOnlyOnRequest(t *testing.T) {
+	onEachKind(t, "stream topic", func(sh *node.Shell) {
+		sh.Do("XADD s * k a kind mail")
+		sh.Succeeds("millrace consume s -g g -n 1 --filter kind=mail")
+		sh.Succeeds("millrace consume s -g g --idle-exit 1ms --filter kind=mail")
+		sh.Start("millrace consume s -g g --idle-exit 1ms --filter kind=report").Exits(1, "FILTER kind mail", "its own --group", "--replace-filter")
+		sh.Start("millrace consume s -g g --replace-filter").Exits(64, "needs --filter")
+
+		sh.Succeeds("millrace consume s -g g --idle-exit 1ms --filter kind=report --replace-filter")
+		if info := sh.Do("XQ.INFO s g"); !strings.Contains(info, "FILTER kind report") {
+			sh.Errorf("got %s, want the new filter", info)
+		}
+	})
+}
+
+func TestConsumeReturnsWhatAnotherFilterAdmitsToAPlainGroup(t *testing.T) {
+	onEachKind(t, "stream", func(sh *node.Shell) {
+		sh.Do("XGROUP CREATE s g 0 MKSTREAM")
+		worker := sh.Start("millrace consume s -g g -n 1 --filter kind=mail")
+		waittest.Until(sh.T, "the worker reads", func() bool { return strings.Contains(sh.Do("XINFO CONSUMERS s g"), "pending") })
+
+		sh.Do("XQ.ALTER s GROUP g UNSET FILTER")
+		sh.Do("XADD s * kind report")
+		sh.Do("XADD s * kind mail")
+		worker.Exits(0, "the group now has no filter")
+
+		if out := sh.Succeeds("millrace consume s -g g -n 1"); !strings.Contains(out, "report") {
+			sh.Errorf("the next worker prints %q, want the report", out)
 		}
 	})
 }

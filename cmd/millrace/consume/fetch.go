@@ -28,6 +28,9 @@ func (w *worker) fetch(ctx context.Context, start func(entries []client.Entry, d
 		}
 		reconnects := w.reads.Reconnects()
 		entries, err := w.protocol().read(ctx, min(w.Batch, left))
+		if err == nil {
+			entries, err = w.returnForeign(ctx, entries)
+		}
 		switch {
 		case err != nil:
 			return err

@@ -100,6 +100,9 @@ func (g *plainGroup) giveBack(ctx context.Context, e *client.Entry, f *Failure) 
 	case f == nil:
 		deliveries = max(deliveries-1, 0)
 		defer g.nextScan.Store(0)
+	case f.returnFor > 0:
+		deliveries = max(deliveries-1, 0)
+		idle = max(idle-f.returnFor, 0)
 	case f.Fatal:
 		idle, deliveries = 0, client.ParkedDeliveries
 	default:

@@ -57,7 +57,7 @@ func (q queue) jobs(ids ...string) xq.Jobs {
 func (q queue) giveBack(ctx context.Context, e *client.Entry, f *Failure) error {
 	var failure xq.Failure
 	if f != nil {
-		failure = xq.Failure{Failed: true, Fatal: f.Fatal, Error: f.Text}
+		failure = xq.Failure{Failed: f.returnFor == 0, Fatal: f.Fatal, DelayMs: f.returnFor.Milliseconds(), Error: f.Text}
 	}
 	_, err := q.results.XQ(ctx).Nack(q.jobs(e.ID.String()), failure)
 	return err

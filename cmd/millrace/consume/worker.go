@@ -17,6 +17,7 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errtext"
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -47,6 +48,8 @@ type Failure struct {
 	Fatal bool // the job must not be retried
 	// Interrupted means that a signal has ended the handler. During a shutdown, the attempt then does not count.
 	Interrupted bool
+
+	returnFor time.Duration // if not 0, the job was not attempted, and is delayed this long
 }
 
 func (f *Failure) Error() string { return f.Text }
@@ -54,7 +57,8 @@ func (f *Failure) Error() string { return f.Text }
 // Options configure a worker.
 type Options struct {
 	Stream, Group string
-	Consumer      string // empty for a temporary one
+	Consumer      string         // empty for a temporary one
+	Filter        *filter.Filter // the one that the worker has set on the group, or nil
 	Handle        Handler
 	StoresResults bool // Handle sets results
 	Prints        bool // Handle is quick, and returns no Failure
@@ -86,6 +90,7 @@ type worker struct {
 	readBegan                  atomic.Pointer[time.Time] // nil unless a read of a work queue is in flight
 	askAgainAt                 time.Time                 // see isSuspect
 	warnOfProgress             sync.Once
+	warnOfFilter               sync.Once
 	failed                     ownFailures
 
 	mu       sync.Mutex // guards the fields below
