@@ -8,6 +8,7 @@ from urllib.parse import parse_qsl
 from millrace import Queue
 
 from config import DATASETS, HERE, PORT, REPORTS, URL
+from job_types import export
 from tokens import follow_url
 
 JOB_ID = r"[0-9]{1,20}-[0-9]{1,20}"
@@ -42,7 +43,7 @@ class Handler(BaseHTTPRequestHandler):
         if form.get("dataset") not in DATASETS:
             self.send_error(400, "Unknown dataset")
             return
-        job_id = queue.add({"dataset": form["dataset"], "outage": "outage" in form})
+        job_id = export.add(queue, {"dataset": form["dataset"], "outage": "outage" in form})
         self.send_json({"id": job_id})
 
     def cancel(self, job_id: str) -> None:

@@ -3,7 +3,9 @@
 from millrace import Queue
 
 from config import URL
+from job_types import Export, export
 
 queue = Queue("exports", url=URL)
-queue.add({"dataset": "sales"}, id="sales-report", cron="* * * * *", time_zone="Europe/Berlin")
+sales = Export(dataset="sales", outage=False)
+export.add(queue, sales, id="sales-report", cron="* * * * *", time_zone="Europe/Berlin")
 queue.close()

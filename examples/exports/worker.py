@@ -8,14 +8,15 @@ from datetime import timedelta
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from millrace import Job, PermanentError, Retention, Worker
+from millrace import Job, PermanentError, Retention, TypedWorker
 
 from config import DATASETS, REPORTS, ROW_SECONDS, URL
+from job_types import Export, export
 
 
-def export(job: Job) -> str:
+def run_export(data: Export, job: Job) -> str:
     logging.info("job %s: attempt %d", job.id, job.attempt)
-    rows = read_rows(job)
+    rows = read_rows(data, job.attempt)
     totals: dict[str, int] = defaultdict(int)
     for number, row in enumerate(rows, start=1):
         job.progress({"attempt": job.attempt, "row": number, "rows": len(rows)})
@@ -28,10 +29,10 @@ def export(job: Job) -> str:
     return name
 
 
-def read_rows(job: Job) -> list[dict[str, str]]:
-    if job.fields.get("outage") == "true" and job.attempt == 1:
+def read_rows(data: Export, attempt: int) -> list[dict[str, str]]:
+    if data["outage"] and attempt == 1:
         raise ConnectionError("simulated database outage")
-    path = DATASETS.get(job.fields.get("dataset", ""))
+    path = DATASETS.get(data["dataset"])
     if path is None:
         raise PermanentError("unknown dataset")
     with path.open(newline="", encoding="utf-8") as file:
@@ -58,13 +59,11 @@ def write_report(name: str, totals: dict[str, int]) -> None:
 if __name__ == "__main__":
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     REPORTS.mkdir(exist_ok=True)
-    worker = Worker(
+    worker = TypedWorker(
         "exports",
-        export,
+        [export.handle(run_export)],
         url=URL,
         concurrency=4,
-        max_attempts=5,
-        backoff=(3, 60),
         ack_wait=10,
         history=timedelta(days=7),
         retention=Retention(max_age=timedelta(days=7)),

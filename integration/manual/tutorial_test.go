@@ -109,7 +109,7 @@ func (tu *tutorial) schedule() {
 	node.MustDo(tu.T, c, "XQ.CANCEL", "exports", name)
 	node.MustDo(tu.T, c, append([]any{"XQ.SCHEDULE", "exports", name, "CRON", rule, "TZ", zone, "FROM", from, "*"}, fields...)...)
 
-	report := regexp.MustCompile(`\S+\.csv`).FindString(tu.run("millrace job wait exports sales-report"))
+	report := regexp.MustCompile(`\d+-\d+\.csv`).FindString(tu.run("millrace job wait exports sales-report"))
 	tu.expectResponse("GET", "/reports/"+report, "200 "+tu.salesReport())
 	tu.run("millrace schedule cancel exports sales-report")
 }
