@@ -42,6 +42,8 @@
 //	odd-error     fails with a value that cannot be printed, or that would end the process
 //	progress      reports the progress "half", and continues like wait
 //	successor     adds a delayed job named "successor", whose ID is the field "n"
+//	detached-successor
+//	              likewise, but from a thread or task that lacks the handler's context; only for plain jobs
 //	result        returns the field "text", repeated as often as the field "times" says, or once
 //
 // In the mode "add" it reads JSON lines of the type request from standard input, adds each job, and
@@ -57,10 +59,12 @@
 //	burst    how many of "count" concurrent calls have succeeded, have an unknown outcome, and have failed
 //
 // With the setting "typed", both modes use typed jobs. The op "typed-add" adds one, and "typed-result" prints
-// its result as JSON, or fails like "result". The op "workflow" adds "steps" with the workflow ID "id",
-// and prints the ID of the last. A worker has these types:
+// its result as JSON, or fails like "result"; without "type", it accepts a job of any type. The op "workflow"
+// adds "steps" with the workflow ID "id", and prints the ID of the last. Jobs and steps can have a "tenant",
+// which needs the setting "fair". A worker has these types, or those of them in the setting "types":
 //
 //	echo       returns its data
+//	tenant     returns the tenant of its job, as a string
 //	increment  returns its data, an integer, plus 1
 //	countdown  unless its data is 0, adds a job with 1 less, the ID "countdown", and a delay that may have passed
 //	step       runs its data like the fields of a plain job
@@ -70,6 +74,9 @@
 //	outcomes   likewise, but returns for each its ID, state and result, and whether that was dropped
 //	fan-out    adds a workflow of as many echo jobs as its data says, and a results/% job after them;
 //	           fails in attempt 1, and then returns the ID of the last step
+//
+// The setting "filter" is a pattern for the field customer, or "unset". It changes the filter of a group
+// in use only with "replaceFilter".
 //
 // With telemetry, both modes print "SPAN <send or process> <trace ID>" for each span.
 package workers

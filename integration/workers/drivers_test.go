@@ -64,6 +64,11 @@ type settings struct {
 	Parses            bool   `json:"parses,omitempty"` // with Typed, a package runs a plain Worker that parses the jobs
 	Filter            string `json:"filter,omitempty"` // a pattern for the field customer, or "unset"
 	Reports           bool   `json:"-"`                // millrace consume reports progress and results, as the packages always do
+
+	ReplaceFilter bool     `json:"replaceFilter,omitempty"`
+	Fair          bool     `json:"fair,omitempty"`
+	TenantLimit   int      `json:"tenantLimit,omitempty"`
+	Types         []string `json:"types,omitempty"` // those that a typed worker registers; empty for all
 }
 
 type sentinel struct {
@@ -88,6 +93,7 @@ type request struct {
 	Key      string `json:"key,omitempty"`
 	Unique   string `json:"unique,omitempty"`
 	Priority int    `json:"priority,omitempty"`
+	Tenant   string `json:"tenant,omitempty"`
 
 	Steps []workflowStep `json:"steps,omitempty"`
 }
@@ -141,6 +147,9 @@ func (d driver) command(t *testing.T, mode string, s settings) *exec.Cmd {
 		if !slices.Contains([]string{"", "0", "0ms", "false"}, value) {
 			args = append(args, flag+"="+value)
 		}
+	}
+	if s.Filter != "" {
+		args = append(args, "--filter=customer="+s.Filter, fmt.Sprint("--replace-filter=", s.ReplaceFilter))
 	}
 	if s.BackoffMs != nil {
 		args = append(args, fmt.Sprintf("--backoff=%dms,%dms", s.BackoffMs[0], s.BackoffMs[1]))

@@ -97,7 +97,7 @@ func workInGo(b *millrace.Broker, s settings) error {
 		Concurrency: max(s.Concurrency, 1), Lease: millis(s.AckWaitMs), Drain: millis(s.DrainMs),
 		History: millis(s.HistoryMs), Timeout: millis(s.TimeoutMs), Logger: slog.Default(),
 		Retry: messaging.Retry{Attempts: cmp.Or(s.MaxAttempts, -1)},
-		Rules: messaging.Rules{Batch: s.Batch, Exclusive: s.Exclusive},
+		Rules: messaging.Rules{Batch: s.Batch, Exclusive: s.Exclusive, ReplaceFilter: s.ReplaceFilter},
 	}
 	switch s.Filter {
 	case "":

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"math/big"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +22,7 @@ type anyJob = jobs.Type[json.RawMessage, json.RawMessage]
 func typedQueue(b *millrace.Broker, s settings) *jobs.Queue {
 	q := jobs.NewQueue(b, s.Stream)
 	q.Prioritized = s.PriorityBy != ""
+	q.Fair = s.Fair
 	return q
 }
 
@@ -32,21 +34,33 @@ func typedWorker(b *millrace.Broker, s settings) *jobs.Runner {
 	twice := retry
 	twice.Attempts = 2
 	queue, countdown := typedQueue(b, s), jobs.Type[int, int]{Name: "countdown", Retry: retry}
-	w := jobs.Worker(queue,
-		countdown.Handle(func(ctx context.Context, n int) (_ int, err error) {
+	all := map[string]jobs.Handler{
+		"countdown": countdown.Handle(func(ctx context.Context, n int) (_ int, err error) {
 			if n > 0 {
 				_, err = countdown.Add(ctx, queue, n-1, jobs.Options{ID: "countdown", Delay: millis(n-2) - 1})
 			}
 			return n, err
 		}),
-		jobs.Type[int, string]{Name: "fan-out", Retry: retry}.Handle(typedProducer{queue}.fanOut),
-		jobs.Type[string, []json.RawMessage]{Name: "results/%", Retry: retry}.Handle(resultsOfType),
-		jobs.Type[string, [][]any]{Name: "outcomes", Retry: retry}.Handle(outcomesOfType),
-		anyJob{Name: "echo", Retry: retry}.Handle(echo),
-		jobs.Type[*big.Int, *big.Int]{Name: "increment", Retry: retry}.Handle(increment),
-		jobs.Type[any, nativeValues]{Name: "native", Retry: retry}.Handle(native),
-		jobs.Type[goJob, *string]{Name: "strict", Retry: twice, Timeout: millis(s.TimeoutMs)}.Handle(step),
-		jobs.Type[goJob, *string]{Name: "step", Retry: retry}.Handle(step))
+		"fan-out":   jobs.Type[int, string]{Name: "fan-out", Retry: retry}.Handle(typedProducer{queue}.fanOut),
+		"results/%": jobs.Type[string, []json.RawMessage]{Name: "results/%", Retry: retry}.Handle(resultsOfType),
+		"outcomes":  jobs.Type[string, [][]any]{Name: "outcomes", Retry: retry}.Handle(outcomesOfType),
+		"echo":      anyJob{Name: "echo", Retry: retry}.Handle(echo),
+		"tenant":    jobs.Type[any, string]{Name: "tenant", Retry: retry}.Handle(tenantOfJob),
+		"increment": jobs.Type[*big.Int, *big.Int]{Name: "increment", Retry: retry}.Handle(increment),
+		"native":    jobs.Type[any, nativeValues]{Name: "native", Retry: retry}.Handle(native),
+		"strict":    jobs.Type[goJob, *string]{Name: "strict", Retry: twice, Timeout: millis(s.TimeoutMs)}.Handle(step),
+		"step":      jobs.Type[goJob, *string]{Name: "step", Retry: retry}.Handle(step),
+	}
+
+	var handlers []jobs.Handler
+	for name, h := range all {
+		if s.Types == nil || slices.Contains(s.Types, name) {
+			handlers = append(handlers, h)
+		}
+	}
+
+	w := jobs.Worker(queue, handlers...)
+	w.TenantLimit = s.TenantLimit
 	w.Concurrency = max(s.Concurrency, 1)
 	w.Lease, w.Drain, w.History = millis(s.AckWaitMs), millis(s.DrainMs), millis(s.HistoryMs)
 	return w
@@ -65,6 +79,8 @@ type nativeValues struct {
 func native(context.Context, any) (nativeValues, error) {
 	return nativeValues{[]byte{0, 251, 255}, time.Date(2030, 1, 2, 3, 4, 5, 678e6, time.UTC), 1<<53 + 1}, nil
 }
+
+func tenantOfJob(ctx context.Context, _ any) (string, error) { return jobs.Current(ctx).Tenant, nil }
 
 func step(ctx context.Context, j goJob) (*string, error) {
 	m := messaging.Message{Attempt: jobs.Current(ctx).Attempt}
@@ -118,6 +134,7 @@ func (p typedProducer) addWorkflow(ctx context.Context, r request) (string, erro
 		}
 		step := anyJob{Name: s.Type}.Step(w, json.RawMessage(s.Data), after...)
 		step.Always = s.Always
+		step.Tenant = s.Tenant
 		added = append(added, step)
 	}
 	return added[len(added)-1].ID(), w.Add(ctx)
@@ -131,10 +148,18 @@ func (p typedProducer) call(ctx context.Context, r request) (any, error) {
 	case "abort":
 		return p.queue.Abort(ctx, r.ID)
 	case "typed-add":
-		o := jobs.Options{ID: r.ID, Delay: millis(r.DelayMs), Key: r.Key, Unique: r.Unique, Priority: r.Priority}
+		o := jobs.Options{
+			ID: r.ID, Delay: millis(r.DelayMs), Every: millis(r.EveryMs), Cron: r.Cron, TimeZone: r.TimeZone,
+			Key: r.Key, Unique: r.Unique, Priority: r.Priority, Tenant: r.Tenant,
+		}
 		return kind.Add(ctx, p.queue, json.RawMessage(r.Data), o)
 	}
+
 	result, err := kind.Result(ctx, p.queue, r.ID)
+	if r.Type == "" { // the job has ended, so its type is known
+		job, _ := p.queue.Job(ctx, r.ID)
+		result, err = anyJob{Name: job.Type}.Result(ctx, p.queue, r.ID)
+	}
 	if end := describeEnd(err); end != "" {
 		return end, nil
 	}

@@ -3,6 +3,7 @@ package workers
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
@@ -11,6 +12,8 @@ import (
 // groupScenarios check how a worker joins its group.
 var groupScenarios = []scenario{
 	{name: "filter is kept, replaced or removed", run: namedFilter, packagesOnly: true},
+	{name: "filter of a group in use is not replaced", run: filterInUse},
+	{name: "jobs of another filter are returned", run: otherFilter},
 	{name: "deleted group is reported", run: deletedGroup, packagesOnly: true},
 	{name: "consumer is named after its host and process", run: consumerName},
 }
@@ -27,7 +30,7 @@ func namedFilter(q *queue) {
 	if got := q.groupSettings(); !strings.Contains(got, "FILTER customer a") {
 		q.t.Errorf("the filter is not kept: %s", got)
 	}
-	q.settings.Filter = "b"
+	q.settings.Filter, q.settings.ReplaceFilter = "b", true
 	w := q.start()
 	q.await(func() error {
 		if got := q.groupSettings(); !strings.Contains(got, "FILTER customer b") || strings.Contains(got, "customer a") {
@@ -43,6 +46,49 @@ func namedFilter(q *queue) {
 	if got := q.groupSettings(); strings.Contains(got, "FILTER") {
 		q.t.Errorf("the filter is not removed: %s", got)
 	}
+}
+
+func filterInUse(q *queue) {
+	q.withGroup("FILTER", "customer", "a")
+	q.do("XGROUP", "CREATECONSUMER", q.settings.Stream, group, "other")
+	before := q.groupSettings()
+
+	q.settings.Filter = "b"
+	q.start().awaitExit(1)
+
+	if got := q.groupSettings(); got != before {
+		q.t.Errorf("the group has %s, want %s", got, before)
+	}
+	if !regexp.MustCompile(`(?i)replace[-_]?filter`).MatchString(q.output()) {
+		q.t.Error("the error does not name the option that replaces the filter")
+	}
+}
+
+// A job that was pending before the worker's filter runs, and one that a later filter admits does not.
+func otherFilter(q *queue) {
+	stream := q.settings.Stream
+	pending := q.withGroup().add("c1", "ok")
+	q.do("XREADGROUP", "GROUP", group, "earlier", "STREAMS", stream, ">")
+	q.do("XQ.NACK", stream, group, "earlier", "SILENT", "IDS", 1, pending)
+
+	q.settings.Filter, q.settings.ReplaceFilter = "a", true
+	w := q.start()
+	q.awaitDone(1)
+
+	q.do("XQ.ALTER", stream, "GROUP", group, "FILTER", "customer", "*")
+	foreign := q.add("b1", "ok")
+	q.add("a1", "ok")
+	q.awaitEvent("END a1")
+	q.await(func() error {
+		if job := pairs(q.do("XQ.JOB", stream, group, foreign)); job["due"] == nil {
+			return fmt.Errorf("the job is not delayed: %v", job)
+		}
+		return nil
+	})
+	w.stop()
+
+	q.wantEvents("b")
+	q.awaitJob(foreign, "attempts", int64(0))
 }
 
 func deletedGroup(q *queue) {

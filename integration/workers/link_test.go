@@ -2,6 +2,7 @@ package workers
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/tls"
 	"io"
 	"net"
@@ -20,6 +21,9 @@ type link struct {
 	slow       bool        // the replies of all connections share 1 MB/s
 	mutesAfter string      // a connection gets no more replies once it has sent this command
 
+	lacksOption string       // a command with this word fails, as on a server that does not know it
+	rejections  atomic.Int64 // of such commands
+
 	info     func(n int64) string // if set, returns the reply to the nth INFO
 	infos    atomic.Int64
 	commands atomic.Int64 // all but INFO, and CLIENT, which redis-py sends when it connects
@@ -28,6 +32,8 @@ type link struct {
 	node    atomic.Int64
 	sending sync.Mutex
 	lookups atomic.Int64 // the XQ.JOB commands that have passed
+
+	successors atomic.Int64 // the commands with EXCEPT
 
 	mu       sync.Mutex
 	timeouts map[string]int // how many more commands of each name fail like a cold read that times out
@@ -46,6 +52,11 @@ func (l *link) timesOut(name string) bool {
 // failWith returns a command whose reply is that error.
 func failWith(text string) []byte {
 	return resptest.Encode([]string{"EVAL", "return redis.error_reply(ARGV[1])", "0", text})
+}
+
+// hasWord reports whether an encoded command has an argument, in any case.
+func hasWord(command []byte, word string) bool {
+	return bytes.Contains(bytes.ToUpper(command), []byte("\n"+word+"\r"))
 }
 
 // connectThrough makes the next processes use a link.
@@ -93,6 +104,13 @@ func (l *link) serve(conn net.Conn, addr string) {
 		}
 		if l.info != nil && strings.EqualFold(command.Word(0), "INFO") {
 			encoded = resptest.Encode([]string{"ECHO", l.info(l.infos.Add(1))})
+		}
+		if hasWord(encoded, "EXCEPT") {
+			l.successors.Add(1)
+		}
+		if l.lacksOption != "" && hasWord(encoded, l.lacksOption) {
+			l.rejections.Add(1)
+			encoded = failWith("ERR syntax error")
 		}
 		if node != l.node.Load() {
 			encoded = failWith("CLUSTERDOWN no quorum")

@@ -22,6 +22,19 @@ func repeatedDelay(q *queue) {
 	}
 }
 
+func detachedSuccessor(q *queue) {
+	first := request{Fields: map[string]any{"n": "chain", "customer": "a", "do": "detached-successor"}}
+	q.call(withID(first, "chain", 1, 0))
+
+	l := new(link)
+	q.connectThrough(l)
+	q.start()
+	q.awaitDone(2)
+	if l.successors.Load() == 0 { // the server would drop a successor with the same fields
+		q.t.Error("the worker has not sent EXCEPT")
+	}
+}
+
 func typedRepeatedDelay(q *queue, producer driver) {
 	q.settings.HistoryMs = 0
 	delayed := func(kind, data string, ms int) request {

@@ -47,6 +47,7 @@ var scenarios = []scenario{
 	{name: "denied dead-letter queue is named", run: deniedDeadLetters, packagesOnly: true, notInGo: "it needs whole ACL categories"},
 	{name: "add with ID, delay and cron", run: addOptions, quick: true, packagesOnly: true},
 	{name: "repeated add with ID and delay", run: repeatedDelay, packagesOnly: true, notInGo: "only its typed jobs have both"},
+	{name: "successor from another thread", run: detachedSuccessor, packagesOnly: true, notInGo: "it has no plain jobs with an ID and a delay"},
 	{name: "failover by URL, leader is killed", failover: &failover{}},
 	{name: "failover by URL, own node is killed", failover: &failover{restart: true}},
 	{name: "failover by Sentinel, master is killed", failover: &failover{sentinel: true}},

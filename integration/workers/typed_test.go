@@ -22,6 +22,8 @@ type typedScenario struct {
 	name       string
 	run        func(q *queue, producer driver)
 	streamOnly bool
+	// fewPairs limits the gate to three pairs, in which each language has each role once.
+	fewPairs bool
 }
 
 var typedScenarios = []typedScenario{
@@ -50,11 +52,14 @@ func TestTypedJobsAcrossLanguages(t *testing.T) {
 	t.Parallel()
 	addr := node.Standalone(t, "--partitions", "2")
 	all := []driver{goLibrary, nodeJS, pythonPlain, pythonAsync}
-	for i, s := range slices.Concat(typedScenarios, workflowScenarios) {
+	for i, s := range slices.Concat(typedScenarios, workflowScenarios, sharingScenarios) {
 		inGate := []string{goLibrary.name, nodeJS.name, all[2+i%2].name}
 		for j, producer := range all {
 			for k, worker := range all {
 				isGatePair := j != k && slices.Contains(inGate, producer.name) && slices.Contains(inGate, worker.name)
+				if s.fewPairs {
+					isGatePair = isGatePair && slices.Index(inGate, worker.name) == (slices.Index(inGate, producer.name)+1)%len(inGate)
+				}
 				for l, kind := range s.kinds() {
 					t.Run(s.name+"/"+producer.name+" to "+worker.name+"/"+kind, func(t *testing.T) {
 						if !isGatePair || (j+k)%len(s.kinds()) != l {

@@ -20,8 +20,9 @@ var typedWorkerScenarios = []scenario{
 	{name: "typed worker keeps the settings of a group in use", run: typedUsedGroup, packagesOnly: true},
 	{name: "typed worker raises the attempts of the group", run: typedRaisedLimit, packagesOnly: true},
 	{name: "typed worker rejects another order", run: typedOtherOrder, packagesOnly: true},
-	{name: "unknown type uses no attempt", run: typedUnknownType, packagesOnly: true},
-	{name: "jobs of an unknown type do not return together", run: typedUnknownSpread, packagesOnly: true},
+	{name: "unknown type uses no attempt below level 10", run: typedUnknownType, packagesOnly: true},
+	{name: "jobs of an unknown type do not return together below level 10", run: typedUnknownSpread, packagesOnly: true},
+	{name: "typed worker rejects a fair queue", run: typedFairGroup, packagesOnly: true},
 	{name: "each type has its attempts", run: typedAttempts, packagesOnly: true},
 	{name: "job without an attempt left does not run", run: typedUsedUp, packagesOnly: true},
 	{name: "each type has its timeout", run: typedTimeout, packagesOnly: true},
@@ -120,7 +121,17 @@ func typedOtherOrder(q *queue) {
 	}
 }
 
+func typedFairGroup(q *queue) {
+	q.withDefaults().withGroup("FAIRBY", "customer")
+	q.start().awaitExit(1)
+	if !strings.Contains(q.output(), "is fair") {
+		q.t.Error("the error does not say that the queue is fair")
+	}
+}
+
 func typedUnknownType(q *queue) {
+	l := &link{lacksOption: "TYPES"}
+	q.connectThrough(l)
 	id := q.typed().addTyped("newer", "a", "ok")
 	q.addTyped("step", "b", "ok")
 	w := q.start()
@@ -137,10 +148,19 @@ func typedUnknownType(q *queue) {
 		q.t.Errorf("the job is %v", job)
 	}
 	q.wantLogged(id, "newer")
+
+	// The worker tries again each minute, and has made several reads.
+	if n := l.rejections.Load(); n == 0 || n > 2 {
+		q.t.Errorf("the worker has sent TYPES %d times, want once a minute", n)
+	}
+	if strings.Contains(q.output(), "syntax error") {
+		q.t.Error("the worker has reported the rejection of TYPES")
+	}
 }
 
 func typedUnknownSpread(q *queue) {
 	const n = 20
+	q.connectThrough(&link{lacksOption: "TYPES"})
 	q.typed().settings.Stream += "-old" // a topic would reject explicit IDs
 	q.settings.OrderBy = "key"
 	var ids []string

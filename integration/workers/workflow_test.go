@@ -16,6 +16,7 @@ type workflowStep struct {
 	Data   string `json:"data"`            // JSON
 	After  []int  `json:"after,omitempty"` // indexes of earlier steps
 	Always bool   `json:"always,omitempty"`
+	Tenant string `json:"tenant,omitempty"`
 }
 
 // workflowScenarios run on streams, as do workflows.
