@@ -13,7 +13,9 @@ func repeatedDelay(q *queue) {
 		delayed("once", "ok", 1), delayed("chain", "successor", 1))
 	q.start()
 	q.awaitDone(3)
-	q.produce(q.driver, delayed("once", "ok", 1), delayed("once", "ok", passedMs), delayed("chain", "ok", passedMs))
+	successor := delayed("chain", "ok", passedMs)
+	successor.Fields["n"] = "successor" // only the same fields are a duplicate
+	q.produce(q.driver, delayed("once", "ok", 1), delayed("once", "ok", passedMs), successor)
 	q.wantNoSchedule()
 	q.produce(q.driver, delayed("cancelled", "ok", 1), delayed("once", "ok", 0)) // the second has no delay
 	q.awaitDone(5)
