@@ -88,7 +88,44 @@ func main() { panic(syscall.Exec(%q, os.Args, os.Environ())) }
 
 // announcedBreaks lists the tests of the last release that assert what the changelog has since
 // changed on purpose. Today's suites have their successors. Empty the list at each release.
-var announcedBreaks = []struct{ file, test, reason string }{}
+var announcedBreaks = []struct{ file, test, reason string }{
+	{"node/test/jobs.test.mjs", "a long or circular error keeps its root cause", breakCauses},
+	{"node/test/jobs.test.mjs", "a job continues the trace of its producer, unless it recurs", breakTypes},
+	{"node/test/typed-worker.test.mjs", "delays an old job of an unknown type by five minutes, and reports no failure", breakTypes},
+	{"node/test/typed.test.mjs", "runs a delayed job once if it is added again after it is done", breakFields},
+	{"python/tests/test_handlers.py", "test_long_error_keeps_its_stack_and_causes", breakCauses},
+	{"python/tests/test_typed.py", "test_delayed_job_runs_once_if_it_is_added_again_after_it_is_done", breakFields},
+	{"python/tests/test_typed_worker.py", "test_old_job_of_an_unknown_type_waits_for_five_minutes", breakTypes},
+	{"../integration/workers/group_test.go", "filter is kept, replaced or removed", "changing the filter of a group in use needs replaceFilter"},
+	{"../integration/workers/scenarios_test.go", "repeated add with ID and delay", breakFields},
+	{"../integration/workers/typed_test.go", "same ID", "the type is part of the ID, but not in the release's Go library"},
+	{"../integration/workers/typed_worker_test.go", "unknown type uses no attempt", breakTypes},
+	{"../integration/workers/typed_worker_test.go", "jobs of an unknown type do not return together", breakTypes},
+}
+
+const (
+	breakTypes  = "a typed worker no longer receives the types that it does not know"
+	breakCauses = "the causes of an error precede its stack"
+	breakFields = "after the due time, only an add with the same fields is a duplicate"
+)
+
+// driverUpgrades apply the changelog's upgrade steps to the release's drivers, so that the scenarios
+// which merely use a changed call still run. Empty the list at each release.
+var driverUpgrades = []struct{ file, old, new string }{
+	// The result of a type rejects the jobs of other types.
+	{"node/test/driver.mjs", `new JobType('any').result(queue, id)`, `import('millrace').then(m => m.typedResult(queue, id))`},
+	{"python/tests/driver.py", `millrace.JobType("any").result(`, `millrace.typed_result(`},
+	{"python/tests/driver.py", `millrace.JobType("any").result_async(`, `millrace.typed_result_async(`},
+}
+
+// replaceOnce edits a file of the release.
+func replaceOnce(t *testing.T, path, old, replacement string) {
+	source := string(must.Get(os.ReadFile(path))(t))
+	if n := strings.Count(source, old); n != 1 {
+		t.Fatalf("%s contains %q %d times, want 1", path, old, n)
+	}
+	must.OK(t, os.WriteFile(path, []byte(strings.Replace(source, old, replacement, 1)), 0o600))
+}
 
 // skipAnnouncedBreaks disables those tests in the release's directory clients.
 func skipAnnouncedBreaks(t *testing.T, clients string) {
@@ -103,12 +140,7 @@ func skipAnnouncedBreaks(t *testing.T, clients string) {
 		if filepath.Ext(b.file) == ".go" { // a row in a table of scenarios
 			enabled, disabled = `{name: "`+b.test+`",`, "//"
 		}
-		path := filepath.Join(clients, b.file)
-		source := string(must.Get(os.ReadFile(path))(t))
-		if n := strings.Count(source, enabled); n != 1 {
-			t.Fatalf("the release's %s has %d tests named %q, want 1", b.file, n, b.test)
-		}
-		must.OK(t, os.WriteFile(path, []byte(strings.Replace(source, enabled, disabled, 1)), 0o600))
+		replaceOnce(t, filepath.Join(clients, b.file), enabled, disabled)
 		t.Logf("skipping %q: %s", b.test, b.reason)
 	}
 }
@@ -123,6 +155,9 @@ func TestScenariosOfTheLastRelease(t *testing.T) {
 	}
 	mustRun(t, dir+"/clients/node", "npm", "run", "build")
 	skipAnnouncedBreaks(t, dir+"/clients")
+	for _, u := range driverUpgrades {
+		replaceOnce(t, filepath.Join(dir, "clients", u.file), u.old, u.new)
+	}
 	// The release's own programs also use what its docs do not show.
 	must.OK(t, os.RemoveAll(filepath.Join(dir, "integration/workers", releasedPrograms)))
 	must.OK(t, os.CopyFS(filepath.Join(dir, "integration/workers", releasedPrograms), os.DirFS(releasedPrograms)))
