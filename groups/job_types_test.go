@@ -103,6 +103,12 @@ func TestUnservedTypeCountsFromItsLastDelivery(t *testing.T) {
 		{"a delivery", func() { st.readOf("mail", 1) }, 4000},
 		{"a pause", func() { st.g.Rules().Pause(st.now + 1) }, 0},
 		{"the end of the pause", func() {}, 6000},
+		{"a rate limit", func() {
+			st.g.SetPolicy(groups.Policy{AckWait: 1 << 30, Rate: groups.Rate{Count: 1, Window: 500}})
+			st.add("type report")
+			st.readOf("report", 1)
+		}, 0},
+		{"the end of its window", func() {}, 8000},
 		{"the last delivery", func() { st.readOf("mail", 1) }, 0},
 	} {
 		st.now += 1000

@@ -45,7 +45,7 @@ func (r *Rules) noteUnserved(now int64) {
 		return
 	}
 
-	heldBack := r.Paused(now) || r.g.Room() == 0 || r.g.policy.Exclusive
+	heldBack := r.Allowance(now) == 0 || r.g.Room() == 0 || r.g.policy.Exclusive
 	for _, id := range r.g.types.byName {
 		switch t := r.g.types.byID[id]; {
 		case heldBack && t.unservedSince != 0:

@@ -166,7 +166,7 @@ type Queue struct {
 	LongRun  LongRun `json:"long_run,omitzero"`
 
 	Types        []TypeBacklog `json:"runnable_by_type,omitempty"` // empty unless a read has named types
-	UnservedType display.Text  `json:"unserved_type,omitempty"`    // see GroupWarning
+	UnservedType display.Text  `json:"unserved_type,omitempty"`    // its runnable jobs have had no delivery for 30 s
 
 	TimesOut bool    `json:"times_out,omitempty"` // entries keep outlasting ACKWAIT
 	Blocker  Blocker `json:"blocker,omitzero"`    // the oldest one

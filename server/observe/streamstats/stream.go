@@ -111,7 +111,7 @@ func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name str
 		Settings: commands.PolicyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Parked: g.Parked(),
 		LagBlocked: min(int64(g.Blocked()), f.Lag), Blocked: isBlocked(s.Stream, g, f.Lag, r.Now),
 		Runnable: groups.Runnable(g, s.Stream, r.Now, f.Lag), LongRun: longRun(g, r.Now),
-		Types: commands.RunnableByType(g, r.Now), UnservedType: unservedType(g, r.Now),
+		Types: commands.RunnableByType(g, r.Now), UnservedType: unservedType(g, r.Now, unservedCause),
 		TimesOut: r.Now < g.TimesOutUntil(), Blocker: blockerStats(g, g.OldestBlocker()), HoldsRetention: heldLimit(c.view, s, g) != "",
 		Dependents: s.Workflows().Group(name).Jobs, BlockedJobs: s.Workflows().Group(name).Blocked,
 	}

@@ -397,22 +397,23 @@ func TestJobThatWorkersKeepReturningIsReported(t *testing.T) {
 func TestTypeWithoutADeliveryIsReportedAfterFiveMinutes(t *testing.T) {
 	m := queueWith(t, feature.Newest, "", "")
 	m.expect(t, "XADD jobs 1 type mail\nXREADGROUP GROUP g c TYPES 1 report STREAMS jobs >\n~")
-	check := func(when string, want display.Text) {
+	check := func(when string, cause, want display.Text) {
 		var got display.Text
 		for _, w := range (streamstats.Views{m.machine.View()}).GroupWarnings(stats.StreamOptions{Now: m.now, MayLag: aMinute}) {
 			got += w.UnservedType
 		}
-		if shown := m.firstQueue().UnservedType; got != want || shown != want {
-			t.Errorf("%s: got %q and %q, want %q", when, got, shown, want)
+		if shown := m.firstQueue().UnservedType; got != want || shown != cause {
+			t.Errorf("%s: got the warning %q and the cause %q, want %q and %q", when, got, shown, want, cause)
 		}
 	}
 
+	check("at first", "", "")
 	m.now += 4 * 60_000
-	check("after four minutes", "")
+	check("after four minutes", "mail", "")
 	m.now += 60_000
-	check("after five minutes", "mail")
+	check("after five minutes", "mail", "mail")
 	m.expect(t, "XREADGROUP GROUP g c TYPES 1 mail STREAMS jobs > => (1-0)")
-	check("after the delivery", "")
+	check("after the delivery", "", "")
 }
 
 func TestOptionalKeyOfTypedJobsIsNotMissing(t *testing.T) {

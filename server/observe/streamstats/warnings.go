@@ -75,7 +75,7 @@ func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.Group
 			Parked:       g.Parked(),
 			HeldLimit:    heldLimit(z.view, s, g),
 			ReordersKey:  reorderedKey(s, g.Policy()),
-			UnservedType: unservedType(g, now),
+			UnservedType: unservedType(g, now, unservedWarning),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
 		}
 		if recent := g.Tally().Missed.Recent; recent > 0 && missing < maxMissingGroups {
@@ -108,15 +108,17 @@ func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.Group
 	}
 }
 
-// unservedAfter is how long the runnable jobs of a type must have had no delivery, in ms. A rolling
-// deployment takes less.
-const unservedAfter = 5 * 60_000
+// How long the runnable jobs of a type must have had no delivery, in ms.
+const (
+	unservedWarning = 5 * 60_000 // for a warning of its own; a rolling deployment takes less
+	unservedCause   = 30_000     // to explain why a group is late
+)
 
 const endOfTime = math.MaxInt64
 
-// unservedType returns GroupWarning.UnservedType.
-func unservedType(g *groups.Group, now int64) display.Text {
-	if jobType, since, ok := groups.UnservedType(g); ok && now-since >= unservedAfter {
+// unservedType returns a type whose runnable jobs have had no delivery for some ms, or "".
+func unservedType(g *groups.Group, now, ms int64) display.Text {
+	if jobType, since, ok := groups.UnservedType(g); ok && now-since >= ms {
 		return display.Text(jobType)
 	}
 	return ""
