@@ -15,7 +15,7 @@ const (
 
 var (
 	// afterMessage matches the first line that follows a message: a frame or a cause.
-	afterMessage = regexp.MustCompile(`\n([ \t]+(at|File) \S|Caused by: |goroutine \d+ \[)`)
+	afterMessage = regexp.MustCompile(`\n([ \t]+(at|File) \S|Caused by: |Stack of cause |goroutine \d+ \[)`)
 	// traceLine matches a text whose first line can be within a stack trace.
 	traceLine = regexp.MustCompile(`^(\s|goroutine \d+ \[)`)
 	// pythonFrames matches up to the end of the last frame of a traceback, which precedes its message.
@@ -36,6 +36,15 @@ func Message(text string) string {
 		message = text
 	}
 	return strings.Join(strings.Fields(message), " ")
+}
+
+// WithCauses is like Message, and appends the message of each cause.
+func WithCauses(text string) string {
+	messages := strings.Split(text, "\nCaused by: ")
+	for i, part := range messages {
+		messages[i] = Message(part)
+	}
+	return strings.Join(messages, "; caused by: ")
 }
 
 // OfProgram returns the error for a program's standard error. Programs end with their message, whereas

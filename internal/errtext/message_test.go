@@ -48,6 +48,18 @@ func TestErrorOfAProgramBeginsWithItsMessage(t *testing.T) {
 	}
 }
 
+func TestWithCausesOmitsOnlyTheTraces(t *testing.T) {
+	for text, want := range map[string]string{
+		"boom\n    at f (w.js:1:1)": "boom",
+		"fetch failed\nCaused by: Error: refused\nCaused by: reset\n    at f (w.js:1:1)": "fetch failed; caused by: Error: refused; caused by: reset",
+		"boom\nCaused by: root\nStack of cause 1:\n    at f (w.js:1:1)":                  "boom; caused by: root",
+	} {
+		if got := errtext.WithCauses(text); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
 func TestMessageSurvivesALongTrace(t *testing.T) {
 	earlier := "Error: handled\n    at g (w.js:2:1)\n" + strings.Repeat("é working\n", 500)
 	for stderr, want := range map[string]string{

@@ -54,7 +54,7 @@ func (t Type[In, Out]) Result(ctx context.Context, q *Queue, id string) (result 
 		err = messaging.DecodeJSON(job.Result, &result)
 	}
 	if err != nil {
-		return *new(Out), fmt.Errorf("result of %s job %s: %w", t.Name, id, err)
+		return *new(Out), fmt.Errorf("result of %q job %s: %w", t.Name, id, err)
 	}
 	return result, nil
 }

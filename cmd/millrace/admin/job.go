@@ -74,7 +74,7 @@ func (j Job) String() string {
 		t, dependencies = append(t, j.Waits.rows()...), j.Waits.dependencies()
 	}
 	for _, a := range j.Failed {
-		t = append(t, []string{"failed", fmt.Sprintf("%s at %s: %s", formatTime(a.EndedMs), a.Consumer, display.Text(errtext.Message(string(a.Error))))})
+		t = append(t, []string{"failed", fmt.Sprintf("%s at %s: %s", formatTime(a.EndedMs), a.Consumer, display.Text(errtext.WithCauses(string(a.Error))))})
 	}
 	label := "error"
 	for line := range strings.Lines(string(j.Error)) { // often a stack trace

@@ -41,7 +41,7 @@ type FoundJobs struct {
 
 func (l FoundJobs) String() string {
 	if len(l.Jobs) == 0 {
-		return "No jobs found.\n"
+		return "No jobs found. To find finished jobs whose entries are deleted, use millrace job list --filter type=NAME.\n"
 	}
 	t := newTable("JOB", "ADDED OR DUE", "STATE", "ATTEMPTS", "FIELDS", "ERROR")
 	for _, j := range l.Jobs {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errtext"
 	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
@@ -87,7 +88,7 @@ type failure struct {
 
 func failuresOf(attempts []xqreply.Attempt, now time.Time) (all []failure) {
 	for _, a := range attempts {
-		all = append(all, failure{timeOf(strconv.FormatInt(a.Ended, 10), now), display.Text(a.Consumer), messageOf(display.Text(a.Error))})
+		all = append(all, failure{timeOf(strconv.FormatInt(a.Ended, 10), now), display.Text(a.Consumer), display.Text(errtext.WithCauses(a.Error))})
 	}
 	return all
 }
