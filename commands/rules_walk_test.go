@@ -162,9 +162,12 @@ func (w *ruleWalk) checkWakeup(t *rapid.T, consumer string) {
 
 func (w *ruleWalk) checkDeliveries(t *rapid.T, consumer string, jobs []*modelJob) {
 	var batch []*modelJob
-	for _, j := range jobs {
+	for i, j := range jobs {
+		sharesTurn := i > 0 && w.typed && w.sortBy != "FAIRBY" && !w.ordered(j) && w.subqueue(jobs[i-1]) == w.subqueue(j)
 		if len(batch) == 0 || len(batch) >= w.batch || batch[0].value != j.value || batch[0].retry || j.retry || !w.ordered(j) {
 			batch = nil
+		}
+		if batch == nil && !sharesTurn {
 			if value, starved := w.takeTurn(j); starved {
 				t.Fatalf("%+v was served twice before the sub-queue %q", j, value)
 			}

@@ -40,6 +40,8 @@
 //
 // A read takes the lowest turn that is filed under one of its types, or under none (step_types.go). So its cost depends
 // on the number of its own types, and not on the jobs of others. Only those turns count toward Step.MaxValues.
+// Without FAIRBY, a read with a limit above the number of turns takes several entries in each turn of a lane.
+//
 // For example, with ORDERBY and the entries a1 (key k), b2 (key k) and b3 (no key), k is filed under a, and the lane of
 // b3 under b. A reader of b receives b3. It receives b2 once a reader of a has finished a1.
 //

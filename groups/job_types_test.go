@@ -52,6 +52,23 @@ func TestTypesOfATenantShareItsLimitInTheOrderOfTheirJobs(t *testing.T) {
 	}
 }
 
+func TestReadIsDividedAmongItsTypes(t *testing.T) {
+	st := newTypedStepper(groups.Policy{AckWait: 100})
+	for i := range 200 {
+		st.add(fmt.Sprint("type ", i/100))
+	}
+
+	first := 0
+	for _, p := range st.read(10, groups.StepBudget) {
+		if p.ID.Ms <= 100 {
+			first++
+		}
+	}
+	if len(st.sent) != 10 || first != 5 {
+		t.Errorf("delivered %v, want 5 of each type", st.sent)
+	}
+}
+
 func TestTypeBeyondTheLimitsGoesToAnyReader(t *testing.T) {
 	const limit = 4095
 	st := newTypedStepper(groups.Policy{AckWait: 100})

@@ -62,6 +62,7 @@ type Step struct {
 	removed []streams.ID // the entries that have left the lookahead
 	drained bool         // only entries after the group's position are left
 	batch   batch
+	stint   stint
 	sent    candidate // the last entry that this step has delivered
 }
 
@@ -123,6 +124,7 @@ func (st *Step) Read(r *Rules, to Reader) (n int64) {
 	st.rebuild()
 	st.releaseDue()
 	st.lookAheadForRead()
+	st.planStints(limit)
 	for n < limit && st.deliverNext(to) {
 		n++
 	}
@@ -293,6 +295,11 @@ func (st *Step) next(to Reader) (candidate, bool) {
 		return c, st.admits(c, to)
 	}
 	st.batch.left = 0
+	if c, ok := st.nextOfStint(); ok {
+		return c, st.admits(c, to)
+	}
+	st.stint.left = 0
+
 	for !st.Exhausted() {
 		if !st.drained {
 			if c, ok := st.nextExamined(); ok {
@@ -360,6 +367,8 @@ func (st *Step) deliver(c candidate, to Reader) {
 	how := inItsTurn
 	if st.batch.left > 0 {
 		how = withinBatch
+	} else if st.stint.length > 1 && st.g.subs.hasLane(c.class) {
+		how = st.stint.add(c.class)
 	} else if !c.retry && c.value != 0 {
 		st.batch = batch{value: c.value, left: st.g.Policy().Batch}
 	}

@@ -78,6 +78,43 @@ func (st *Step) nextInTurn() *subqueue {
 	return s.getLane(class{lowest[2], typeID(lowest[0])})
 }
 
+// stint is a turn in which a lane delivers several entries to one read. Alternating between the lanes
+// would cost each entry a seek in the stream, and a new turn.
+type stint struct {
+	length int64 // of each stint of the read
+	class
+	left int64
+}
+
+// maxStint limits the entries of a stint. It is part of the replicated behavior.
+const maxStint = 64
+
+// planStints divides the limit of a read among the turns, so that each still gets its part. FAIRBY keeps single entries.
+func (st *Step) planStints(limit int64) {
+	if st.g.subs.typed() && !st.g.policy.Fair && !st.Exhausted() {
+		st.stint.length = min(limit/int64(max(st.acceptedTurns(), 1)), maxStint)
+	}
+}
+
+// add counts an entry of a lane, which begins a stint unless one is in progress.
+func (s *stint) add(of class) delivery {
+	if s.left > 0 {
+		s.left--
+		return withinStint
+	}
+	s.class, s.left = of, s.length-1
+	return inItsTurn
+}
+
+func (st *Step) nextOfStint() (c candidate, ok bool) {
+	if st.stint.left == 0 || st.Exhausted() {
+		return c, false
+	}
+	lane := st.g.subs.getLane(st.stint.class)
+	c, ok = st.g.subs.head(lane)
+	return c, ok && lane.turn >= firstTurn
+}
+
 // acceptedTurns returns how many sub-queues and lanes could deliver to the reader.
 func (st *Step) acceptedTurns() (n int) {
 	if !st.selective() {

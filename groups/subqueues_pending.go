@@ -172,6 +172,7 @@ const (
 	noDelivery  delivery = iota // the change uses no turn, and counts against no limit
 	inItsTurn                   // the entry is delivered alone, or as the first of a batch
 	withinBatch                 // the entry follows another one in a batch
+	withinStint                 // the entry follows another one of its lane, in the same turn
 )
 
 // serve ends the turn of a sub-queue that delivers an entry, and counts the delivery. It returns the entry's new flags.
@@ -180,7 +181,9 @@ func (s *subqueues) serve(c *change, how delivery, now int64) (flags uint64) {
 		return 0
 	}
 
-	s.setTurn(s.laneOf(c), noTurn)
+	if lane := s.laneOf(c); how != withinStint { // the first entry of the stint has ended the turn
+		s.setTurn(lane, noTurn)
+	}
 	if c.jobType != noType {
 		s.g.editType(c.jobType).unservedSince = 0
 	}
