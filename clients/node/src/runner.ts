@@ -38,7 +38,7 @@ export class Runner {
     setMaxListeners(0, this.#closed.signal)
   }
 
-  /** Returns the outcome of an attempt, as a promise. */
+  /** Returns or throws the outcome of an attempt, which may be a promise. */
   run(lease: Lease): unknown {
     const { telemetry } = this.#options
     const attempt = () => lease.policy.timeout === Infinity ? this.#call(lease) : this.#callWithTimeout(lease)
@@ -51,7 +51,7 @@ export class Runner {
   }
 
   /** The scope keeps what a handler stores with AsyncLocalStorage.enterWith from the next job. */
-  #call({ job, policy: { handler } }: Lease): Promise<unknown> {
+  #call({ job, policy: { handler } }: Lease): unknown {
     const { stream, group } = this.#options
     const call = () => new AsyncResource('millrace.job').runInAsyncScope(handler, undefined, job)
     return runAs({ stream, group, id: job.id, tenant: job.fields.tenant }, call)
@@ -59,7 +59,7 @@ export class Runner {
 
   async #callWithTimeout(lease: Lease): Promise<unknown> {
     const { timeout } = lease.policy
-    const outcome = this.#call(lease)
+    const outcome = new Promise(resolve => resolve(this.#call(lease)))
     const { signal } = this.#closed // the timer must not keep the process alive
     if (await within(timeout, outcome, signal) || signal.aborted) {
       return outcome

@@ -16,14 +16,25 @@ export interface RunningJob {
 const current = new AsyncLocalStorage<RunningJob>()
 const all = new Set<RunningJob>()
 
-/** Calls a handler in the context of its job, which counts as running until the handler ends. */
-export async function runAs(job: RunningJob, handler: () => unknown): Promise<unknown> {
+/**
+ * Calls a handler in the context of its job, which counts as running until the handler ends. It returns
+ * a promise only if the handler does, because each costs a few percent of a short job.
+ */
+export function runAs(job: RunningJob, handler: () => unknown): unknown {
+  let outcome: unknown
   all.add(job)
   try {
-    return await current.run(job, handler)
+    outcome = current.run(job, handler)
   } finally {
-    all.delete(job)
+    if (!isThenable(outcome)) {
+      all.delete(job)
+    }
   }
+  return isThenable(outcome) ? Promise.resolve(outcome).finally(() => all.delete(job)) : outcome
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as PromiseLike<unknown> | null | undefined)?.then === 'function'
 }
 
 /** Returns the entry ID of the handler's job, or of the job that `millrace consume` has started this program for. */
