@@ -170,7 +170,8 @@ func (o *operator) dropLostInCluster() {
 		o.decode("MILLRACE LOST VERIFY", &list)
 		o.t.Logf("lost: %+v", list)
 		if list.Entries == 0 || list.Incomplete() != nil {
-			return list.Incomplete() == nil
+			time.Sleep(time.Second) // a restored replica can halt again at the drop's entries in the log
+			return list.Incomplete() == nil && !slices.ContainsFunc(o.nodes, (*site).hasHalted)
 		}
 		failure, failed := o.Do(o.t, "MILLRACE LOST DROP "+list.Digest).(resptest.Error)
 		text := string(failure)
@@ -192,11 +193,13 @@ func (o *operator) dropLostInCluster() {
 	o.damaged = false
 }
 
+func (s *site) hasHalted() bool { return syncx.Closed(s.process.Done) }
+
 // restartHalted does what assembly.Run does for a node whose log has met damage, and follows the
 // advice of a start that fails.
 func (o *operator) restartHalted() {
 	for _, n := range o.nodes {
-		if !syncx.Closed(n.process.Done) {
+		if !n.hasHalted() {
 			continue
 		}
 		n.stop()
