@@ -243,7 +243,12 @@ func (j *jobTrial) checkResult(q *typed.Queue, name string) error {
 	j.mu.Lock()
 	id := j.ids[name]
 	j.mu.Unlock()
-	result, err := echoJob.Result(ctx, q, id)
+	jobType := echoJob
+	if strings.HasPrefix(name, "retried:") {
+		jobType = flakyJob
+	}
+
+	result, err := jobType.Result(ctx, q, id)
 	if err != nil || result != name {
 		return fmt.Errorf("job %s has the result %q and the error %v", name, result, err)
 	}
