@@ -93,6 +93,7 @@ var announcedBreaks = []struct{ file, test, reason string }{
 	{"node/test/jobs.test.mjs", "a job continues the trace of its producer, unless it recurs", breakTypes},
 	{"node/test/typed-worker.test.mjs", "delays an old job of an unknown type by five minutes, and reports no failure", breakTypes},
 	{"node/test/typed.test.mjs", "runs a delayed job once if it is added again after it is done", breakFields},
+	{"python/tests/check_telemetry.py", "test_typed_jobs_have_their_type_if_it_is_known", breakTypes},
 	{"python/tests/test_handlers.py", "test_long_error_keeps_its_stack_and_causes", breakCauses},
 	{"python/tests/test_typed.py", "test_delayed_job_runs_once_if_it_is_added_again_after_it_is_done", breakFields},
 	{"python/tests/test_typed_worker.py", "test_old_job_of_an_unknown_type_waits_for_five_minutes", breakTypes},

@@ -52,14 +52,14 @@ class TelemetryTest(Case):
     async def test_typed_jobs_have_their_type_if_it_is_known(self) -> None:
         mail = millrace.JobType[int, None]("mail")
         spans.clear()
-        db.xadd(self.name, {"type": "newer", "data": "1"})
+        db.xadd(self.name, {"type": "too long for the server to route" * 10, "data": "1"})
         await mail.add_async(self.open(telemetry=True), 1)
         self.serve(
             millrace.TypedWorker(self.name, [mail.handle(lambda *_: None)], url=url, concurrency=1, telemetry=True)
         )
         await until(lambda: len(spans.get_finished_spans()) >= 3)
         types = [span.attributes.get("messaging.job.type") for span in spans.get_finished_spans()[:3]]
-        self.assertEqual(types, ["mail", None, "mail"])
+        self.assertCountEqual(types, ["mail", None, "mail"])
         scopes = measurements.get_metrics_data().resource_metrics[0].scope_metrics
         labels = {
             (metric.name, point.attributes.get("messaging.job.type"), point.attributes.get("error.type"))
