@@ -331,7 +331,7 @@ func TestGroupCountsTheEntriesThatItHasMissed(t *testing.T) {
 				m.offloadJobs(1)
 			}
 			m.expect(t, "XQ.SET jobs GROUP g")
-			m.expectChecked(t, fmt.Sprintf("%s\n~\nXQ.INFO jobs g => \"missed\", %d]", lines, want))
+			m.expectChecked(t, fmt.Sprintf("%s\n~\nXQ.INFO jobs g => \"missed\", %d,", lines, want))
 		}
 	}
 }
