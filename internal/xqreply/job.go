@@ -43,7 +43,11 @@ type Job struct {
 
 	DeadID, RedrivenAs string
 	Revision           string // empty if ORNEW has answered for a group that is not a work queue yet
-	Name               string // of a schedule, in a reply of XQ.JOBS
+
+	// Name is that of the job's schedule or step. Below feature level 10, only XQ.JOBS reports it, for a scheduled job.
+	Name        string
+	ReportsName bool   // the reply has the field, so an empty Name means that the job has none
+	Workflow    string // the ID of the workflow, if the job is a step
 
 	Waits *Waits // nil unless the job waits for others
 }
@@ -115,23 +119,27 @@ func ListedStates() []string {
 }
 
 // JobsOf decodes a page of XQ.JOBS. The cursor is empty after the last page.
-func JobsOf(reply *redis.Cmd) (jobs []Job, cursor string, err error) {
+func JobsOf(reply *redis.Cmd) (jobs []Job, cursor string, err error) { return pageOf(reply, jobIn) }
+
+// pageOf decodes a reply that consists of a cursor and rows.
+func pageOf[T any](reply *redis.Cmd, decode func(row any) T) (all []T, cursor string, err error) {
 	page, err := reply.Slice()
 	if err != nil || len(page) != 2 {
 		return nil, "", err
 	}
 	rows, _ := page[1].([]any)
 	for _, row := range rows {
-		jobs = append(jobs, jobIn(row))
+		all = append(all, decode(row))
 	}
 	if page[0] != "0" {
 		cursor, _ = page[0].(string)
 	}
-	return jobs, cursor, nil
+	return all, cursor, nil
 }
 
 func jobIn(value any) Job {
 	f := redisconn.FieldsOf(value)
+	_, reportsName := f["name"]
 	return Job{
 		ID: f.Text("id"), State: f.Text("state"), Attempts: optional[int64](f["attempts"]),
 		Consumer: f.Text("consumer"), Error: f.Text("error"), Due: f.Int("due"), Finished: f.Int("finished"),
@@ -139,7 +147,7 @@ func jobIn(value any) Job {
 		Progress: optional[string](f["progress"]), Result: optional[string](f["result"]),
 		ResultDropped: f.Int("result-dropped") == 1, Failed: attemptsIn(f.Slice("earlier-attempts")),
 		DeadID: f.Text("dead-id"), RedrivenAs: f.Text("redriven-as"), Revision: f.Text("revision"), Name: f.Text("name"),
-		Waits: waitsIn(f),
+		ReportsName: reportsName, Workflow: f.Text("workflow"), Waits: waitsIn(f),
 	}
 }
 
