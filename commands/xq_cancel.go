@@ -11,7 +11,7 @@ import (
 var xqCancel = Command{
 	Name: "xq.cancel", Syntax: "XQ.CANCEL key name [name ...]",
 	Summary:     "Cancels scheduled entries and returns the number cancelled. Entries already added to the stream are not counted.",
-	Differences: "Jobs that [wait for a cancelled one](../build/fan-out.md#dependencies) are cancelled too, and are not counted.",
+	Differences: "Jobs that [wait for a cancelled one](../build/workflows.md#dependencies) are cancelled too, and are not counted.",
 	Since:       "0.2.0", Group: "queue", Complexity: "O(log N) for each name and each of its dependencies, with N the number of the stream's scheduled entries.",
 	Level:     2,
 	Arguments: []Argument{KeyArgument, {Name: "name", Type: "string", Multiple: true}},

@@ -14,7 +14,7 @@ var xqRetry = Parsed(Command{
 	Differences: "Returns a number per ID: 1 if the job is parked or retrying, or was returned with a delay, or 0 (the job is unchanged). A " +
 		"[parked job](../build/queues.md#parked-jobs) starts again with its first attempt, and a retrying one keeps its attempts. The group's " +
 		"order and limits still apply. `NAME` returns 1 for a job that is [blocked by a failed " +
-		"dependency](../build/fan-out.md#failed-dependencies) in this group.",
+		"dependency](../build/workflows.md#failed-dependencies) in this group.",
 	Since: "0.7.0", Group: "queue", Complexity: "O(log N) for each ID, or each dependency of a name, with N being the number of pending entries.",
 	Level:       feature.Retry,
 	History:     [][2]string{{"0.9.0", "Added the `NAME` option."}},

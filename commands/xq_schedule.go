@@ -25,7 +25,7 @@ var xqSchedule = ParsedAt(Command{
 		"be at least 1000. [`ONCE` and `DEDUP`](../build/jobs.md#repeated-schedules) are like `NX`, but can also return 0 after the job was " +
 		"added. Both exclude `CRON` and `EVERY`. With `SAMETYPE`, it fails if the name belongs to a job of another type. " +
 		"See also [recurring jobs](../build/queues.md#delayed-and-recurring-jobs) and, for `AFTER`, " +
-		"[dependencies](../build/fan-out.md#dependencies).",
+		"[dependencies](../build/workflows.md#dependencies).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries; with AFTER, for each dependency.",
 	Level:   2,
 	History: [][2]string{{"0.8.0", "Added the `ONCE` option."}, {"0.9.0", "Added the `DEDUP`, `EXCEPT` and `AFTER` options."}, {"0.10.0", "Added the `SAMETYPE` option."}},

@@ -15,7 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// The worker of docs/build/fan-out.md prints the total, although a part fails permanently and the parent runs twice.
+// The worker of docs/build/workflows.md prints the total, although a part fails permanently and the parent runs twice.
 func TestFanOutCompletesAfterARedrive(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "starts Python")
 	t.Parallel()
@@ -27,7 +27,7 @@ func TestFanOutCompletesAfterARedrive(t *testing.T) {
 	}
 	write("a.txt", "one")
 	write("b.txt", "two three")
-	python := exec.Command(suite.Python(t), "-B", "-c", node.CodeOn(t, "../../docs/build/fan-out.md", "python", "127.0.0.1:6379", server.Addr))
+	python := exec.Command(suite.Python(t), "-B", "-c", node.CodeOn(t, "../../docs/build/workflows.md", "python", "127.0.0.1:6379", server.Addr))
 	python.Dir = sh.Dir
 	python.Env = append(os.Environ(), "PYTHONPATH="+must.Get(filepath.Abs("../../clients/python/src"))(t))
 	output := node.StartCommand(t, python)
