@@ -32,33 +32,34 @@ type Machine struct {
 	logger    *slog.Logger
 	hasRules  atomic.Bool // State.HasRules after the latest log entry
 
-	call         Call // the command being applied
-	effects      Effects
-	time         int64
-	index        uint64
-	leaderSince  int64 // see SetTenure
-	tenureEnded  bool
-	warned       int64                      // when the last warning about a failure to dead-letter entries was logged
-	warnedCron   int64                      // likewise for a cron rule that could not be evaluated
-	silent       bool                       // suppresses server logging while an internal command runs on another replica or in a replay
-	level        uint32                     // feature level of the log entries
-	group        uint32                     // see SetGroup
-	waits        func(load func())          // see OnWait
-	lost         *Losses                    // declared by the current log entry; usually nil
-	gaps         *Losses                    // replaces a nil lost after ReplayWithout
-	knownLosses  func() *Losses             // see OnPreload
-	memory       func() (used, limit int64) // see WatchMemory; may be nil
-	scriptRead   bool                       // see ScriptReadPack
-	unfinished   unfinished
-	timers       timers
-	backlogPause atomic.Int64 // see Pace; it affects only when maintenance is due
-	leftover     Leftover
-	initialSlots hashslot.Range // see SetInitialSlots
-	slots        hashslot.Range // the slots that the state currently owns
-	batches      BatchStore
-	seen         seenTimes
-	counts       counters
-	draws        atomic.Uint64 // counts the random numbers generated for reads
+	call            Call // the command being applied
+	effects         Effects
+	time            int64
+	index           uint64
+	leaderSince     int64 // see SetTenure
+	tenureEnded     bool
+	warned          int64                      // when the last warning about a failure to dead-letter entries was logged
+	warnedCron      int64                      // likewise for a cron rule that could not be evaluated
+	silent          bool                       // suppresses server logging while an internal command runs on another replica or in a replay
+	level           uint32                     // feature level of the log entries
+	group           uint32                     // see SetGroup
+	waits           func(load func())          // see OnWait
+	lost            *Losses                    // declared by the current log entry; usually nil
+	gaps            *Losses                    // replaces a nil lost after ReplayWithout
+	knownLosses     func() *Losses             // see OnPreload
+	memory          func() (used, limit int64) // see WatchMemory; may be nil
+	packingIsBehind func(recent int64) bool    // see WatchPacking; may be nil
+	scriptRead      bool                       // see ScriptReadPack
+	unfinished      unfinished
+	timers          timers
+	backlogPause    atomic.Int64 // see Pace; it affects only when maintenance is due
+	leftover        Leftover
+	initialSlots    hashslot.Range // see SetInitialSlots
+	slots           hashslot.Range // the slots that the state currently owns
+	batches         BatchStore
+	seen            seenTimes
+	counts          counters
+	draws           atomic.Uint64 // counts the random numbers generated for reads
 	// interest holds the Interest. Any goroutine may change it.
 	interest atomic.Uint32
 
@@ -156,7 +157,7 @@ func (m *Machine) Level() uint32 { return m.level }
 // Apply runs a command, and appends the reply to out. ordinal is the command's position within its log entry. If the command blocks,
 // Apply returns its Wait instead of a reply.
 func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
-	m.state.Begin(m.index, ordinal)
+	m.beginCommand(ordinal)
 	m.state.Grow(r.DBIndex + 1) // the entry may have been written when more databases were configured
 	c := m.applying(&r, out)
 	m.effects.Emitted = nil // a command that panicked may have left effects behind
@@ -168,6 +169,11 @@ func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blockin
 		m.warnDeadLetterFailure(c.deadLetterFailure)
 	}
 	return reply, wait
+}
+
+func (m *Machine) beginCommand(ordinal uint32) {
+	m.state.SetEntry(m.level, m.time)
+	m.state.Begin(m.index, ordinal)
 }
 
 // applying prepares and returns the Call for a command that is applied from the log.

@@ -33,7 +33,7 @@ func (v *View) CronHorizon(latest int64) []byte {
 // StepClock changes the time of the current log entry by ms, and converts the state to the new time. It is called like
 // ApplyInternal.
 func (m *Machine) StepClock(r Request, ordinal uint32, ms int64, cronHorizon []byte) {
-	m.state.Begin(m.index, ordinal)
+	m.beginCommand(ordinal)
 	m.effects.Emitted = nil
 	step := clockStep{from: m.time, to: m.time + ms}
 	step.horizon, _ = decodeCronTimes(cronHorizon)    // without it, all rules are evaluated again
@@ -43,8 +43,9 @@ func (m *Machine) StepClock(r Request, ordinal uint32, ms int64, cronHorizon []b
 		step.convert(s)
 	}
 	m.time = step.to
+	m.state.SetEntry(m.level, m.time)
 	m.leaderSince = max(m.leaderSince+ms, 0)
-	m.warned, m.warnedCron = 0, 0
+	m.warned, m.warnedCron, m.timers.copiedAt = 0, 0, 0
 	m.seen.shift(ms)
 	m.effects.All = true
 	m.state.End(m.time + retainEvery)

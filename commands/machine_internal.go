@@ -83,7 +83,7 @@ func (t *Table) ResolveInternal(args [][]byte) error {
 
 // ApplyInternal applies an internal command from the log. On error, the state is unchanged.
 func (m *Machine) ApplyInternal(r Request, ordinal uint32) error {
-	m.state.Begin(m.index, ordinal)
+	m.beginCommand(ordinal)
 	m.effects.Emitted = nil
 	m.silent, m.leftover = r.DiscardReply, Leftover{}
 	err := m.table.internal(r.Args[0]).run(m, r.Args[1:])

@@ -54,7 +54,7 @@ func applyExpire(m *Machine, args [][]byte) {
 // maxStreams returns how many streams a step maintains, besides those for a cron schedule or an upgrade.
 func maxStreams(length StepLength) int { return max(length.limit(maxMaintained), maxMaintained) }
 
-// streamsDue returns the command that maintains the streams that are overdue.
+// streamsDue returns the command that maintains the streams that are overdue, or nil if all of them wait.
 func (m *Machine) streamsDue(now int64) [][]byte {
 	var streams [][]byte
 	length := m.timers.streamSteps.at(m.level)
@@ -67,12 +67,17 @@ func (m *Machine) streamsDue(now int64) [][]byte {
 		}
 	}
 	crons := cronResolver{now: now, left: max(length.limit(maxScheduled), maxScheduled)}
-	visit := func(db int, name string) bool {
+	find := func(db int, name string) *keyspace.StreamValue {
 		k, _ := m.state.DB(db).Get([]byte(name), now)
-		return crons.visit(streamOf(k))
+		return streamOf(k)
 	}
-	limit := maxStreams(length)
+	visit := func(db int, name string) bool { return crons.visit(find(db, name)) }
+	limit, waits := maxStreams(length), false
 	m.state.Overdue(now, limit, func(db int, name string) {
+		if m.awaitsPacking(find(db, name), now) {
+			waits = true
+			return
+		}
 		if len(added) >= maxMaintained && m.needsLoad(db, name, length, limit, now) {
 			return // the leader loads only so many packs for a step; the stream moves up for the next one
 		}
@@ -90,6 +95,8 @@ func (m *Machine) streamsDue(now int64) [][]byte {
 		m.state.Outdated(maxMaintained, add)
 	}
 	switch {
+	case waits && streams == nil:
+		return nil
 	case crons.encoded != nil:
 		return append([][]byte{[]byte(internalCron), crons.encoded}, streams...)
 	case m.level < feature.Queues:
@@ -253,6 +260,7 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	s.RequestMaintenance(maintainIndex(c, name, s, t))
 	maintainRetention(c, name, s, t)
 	pruneNames(c, s, allowed-t.entries, t)
+	expireWorkflows(c, s, t)
 	expireRecords(c, s, t)
 	s.RequestMaintenance(idle)
 	if s.Yield(c.Now) {

@@ -19,7 +19,7 @@ const maxImportGap = 200
 // ClockJumped postpones the timeouts of all groups, after the partition's clock has skipped the given number of milliseconds. It is
 // called after Begin, before the commands of the log entry.
 func (m *Machine) ClockJumped(ms int64) {
-	m.state.Begin(m.index, 0)
+	m.beginCommand(0)
 	m.postpone(m.state.StreamsWithGroups(), groups.Postponement{By: ms})
 	m.state.End(m.time + retainEvery)
 }

@@ -74,6 +74,7 @@ func (m *Machine) prefetchMaintenance(pr *Prefetcher, step streamStep, name []by
 	if s == nil {
 		return
 	}
+	prefetchSweep(pr, s, sweepBudget(s, step.length, streams))
 	prefetchRules(pr, s, rulesBudget(s, m.level, step.length, streams))
 	prefetchIndex(pr, s, step.length, streams)
 	if s.Retention() != nil {

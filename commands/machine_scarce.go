@@ -27,7 +27,7 @@ var scarcities = [...]struct {
 	from, until int64
 	maxBacklog  int
 }{
-	{from: 95, until: 93, maxBacklog: 512},
+	{from: 95, until: 93, maxBacklog: keyspace.LowestBacklog},
 	{from: 85, until: 80, maxBacklog: 4096},
 }
 
@@ -49,6 +49,13 @@ func (m *Machine) scarcityChange() [][]byte {
 		return numericCommand(internalScarce, uint64(next))
 	}
 	return nil
+}
+
+// scarcityIsDue reports whether a change must be logged although no stream is due, because a history or
+// a release may depend on it.
+func (m *Machine) scarcityIsDue() bool {
+	_, maintained := m.state.NextMaintenance()
+	return maintained && m.level >= feature.TextsFirst && m.scarcityChange() != nil
 }
 
 // IsMemoryScarce reports whether a leader that uses so much of a limit logs that its memory is scarce.

@@ -24,6 +24,7 @@ type timers struct {
 	last timer // which ran last; the other one is next if both are due
 	// readsLoggedAt is when this node's buffered reads were logged, or 0 if a timer has run since.
 	readsLoggedAt int64
+	copiedAt      int64 // when the last step that releases many copies was proposed; see awaitsPacking
 }
 
 func (t *timers) ran(which timer) { t.last, t.readsLoggedAt = which, 0 }
@@ -131,7 +132,7 @@ func (m *Machine) nextExpiry() int64 {
 
 // nextForStreams is like NextMaintenance for the maintenance of streams.
 func (m *Machine) nextForStreams() int64 {
-	if m.upgradesGroups() {
+	if m.upgradesGroups() || m.scarcityIsDue() {
 		return atOnce
 	}
 	at, _ := m.state.NextMaintenance()

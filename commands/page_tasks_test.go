@@ -9,12 +9,13 @@ import (
 	"github.com/millrace-io/millrace/commands"
 )
 
-// ownTasks has each of Millrace's own commands. A name without "XQ." is a subcommand of MILLRACE.
+// ownTasks has each of Millrace's own commands. A name without "XQ." is a subcommand of MILLRACE, and "_" stands for a space.
 var ownTasks = []struct{ task, names string }{
 	{"Configure a stream or a queue", "XQ.SET XQ.ALTER"},
 	{"Finish, fail or extend a job", "XQ.ACK XQ.NACK XQ.TOUCH"},
 	{"Inspect a queue and its jobs", "XQ.INFO XQ.JOB XQ.JOBS"},
 	{"Cancel or retry jobs, and redrive dead letters", "XQ.ABORT XQ.RETRY XQ.REDRIVE"},
+	{"Inspect, cancel and forget workflows", "XQ.WORKFLOW_INFO XQ.WORKFLOW_STEPS XQ.WORKFLOW_LIST XQ.WORKFLOW_CANCEL XQ.WORKFLOW_FORGET"},
 	{"Pause a group", "XQ.PAUSE XQ.RESUME"},
 	{"Schedule entries", "XQ.SCHEDULE XQ.SCHEDULED XQ.CANCEL"},
 	{"Look up and count entries, and detect the trim of a topic", "XQ.LATEST XQ.RANGE COUNT XQ.TRIMMED"},
@@ -38,6 +39,7 @@ func pageTasks(t *testing.T, table *commands.Table) string {
 			if !strings.HasPrefix(name, "XQ.") {
 				name = "MILLRACE " + name
 			}
+			name = strings.ReplaceAll(name, "_", " ")
 			listed = append(listed, name)
 			links = append(links, fmt.Sprintf("[%s](#%s)", name, strings.NewReplacer(".", "", " ", "-").Replace(strings.ToLower(name))))
 		}

@@ -8,7 +8,8 @@ import (
 )
 
 // The name of a schedule finds the job that it has added. The stream keeps the name while the job is
-// unfinished, because its queue may not exist yet. A queue with HISTORY keeps it as long as the job's record.
+// unfinished, because its queue may not exist yet. A queue with HISTORY then keeps it as long as the job's record.
+// The name of a step belongs to its workflow instead.
 
 const (
 	// maxEarlyNames is how many names a stream without a work queue keeps. Its jobs may never finish.
@@ -19,8 +20,15 @@ const (
 
 // recordName lets XQ.JOB find the entry that a schedule has added.
 func recordName(c *Call, s *keyspace.StreamValue, name string, id streams.ID) {
+	if s.Workflows().Step(name) != nil {
+		return
+	}
 	if c.Level >= feature.JobNames {
 		s.NamesForWrite().Set(name, id)
+	}
+	if c.Level >= feature.TextsFirst {
+		forgetInHistories(s, name)
+		return
 	}
 	s.EachGroup(func(group string, g *groups.Group) bool {
 		if g.Policy().History > 0 {
@@ -39,6 +47,10 @@ func forgetName(s *keyspace.StreamValue, name string) {
 		s.NamesForWrite().Forget(name)
 		s.JobsChanged(id, id) // for those who wait for it by name
 	}
+	forgetInHistories(s, name)
+}
+
+func forgetInHistories(s *keyspace.StreamValue, name string) {
 	s.EachGroup(func(group string, g *groups.Group) bool {
 		if _, ok := g.NamedJob(name); ok {
 			s.GroupForWrite([]byte(group)).ForgetName(name)
@@ -120,7 +132,7 @@ func pruneNames(c *Call, s *keyspace.StreamValue, added int, t *streamMaintenanc
 	}
 }
 
-// keepNameInHistory passes a name to the queues that got their HISTORY after the job was added.
+// keepNameInHistory passes the name of a finished job to the queues that have its record.
 func keepNameInHistory(s *keyspace.StreamValue, name string, id streams.ID) {
 	s.EachGroup(func(group string, g *groups.Group) bool {
 		if _, named := g.NamedJob(name); !named && groups.HasFinished(g, id) {

@@ -83,11 +83,11 @@ func releaseDeletedConsumer(c *Call, s *keyspace.StreamValue, g *groups.Group, c
 // expireRecords enforces HISTORY and HISTORYBYTES for the groups of a stream, and schedules the next pass.
 func expireRecords(c *Call, s *keyspace.StreamValue, t *streamMaintenance) {
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		at := g.NextRecordExpiry(s.Shards())
+		at := g.NextRecordExpiry(s.RecordLimits())
 		if at != 0 && at <= c.Now {
 			g = s.GroupForWrite([]byte(name))
-			t.records -= g.ExpireRecords(c.Now, s.Shards(), t.records)
-			at = g.NextRecordExpiry(s.Shards())
+			t.records -= g.ExpireRecords(c.Now, s.RecordLimits(), t.records)
+			at = g.NextRecordExpiry(s.RecordLimits())
 		}
 		switch {
 		case at > c.Now:

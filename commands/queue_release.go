@@ -189,7 +189,7 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 // finishDead removes an entry from the PEL after its dead letter was added.
 func finishDead(c *Call, q *queueGroup, p groups.Pending, deadID streams.ID) int64 {
 	q.FinishDead(p, c.Now, deadID)
-	noteDead(q, p.ID)
+	noteDead(q, p.ID, deadID)
 	q.Tally().Dead++
 	pruneNamesLater(c, q.s)
 	if q.s.Retention() != nil {

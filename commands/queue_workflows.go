@@ -5,28 +5,21 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/internal/state/workflow"
 	"github.com/millrace-io/millrace/streams"
 )
 
-// This file passes the outcomes of jobs to those that wait for them, and releases these. Outcomes that
+// This file passes the outcomes of jobs to those that wait for them, and to their workflows. Outcomes that
 // a group's state reveals need no call here; see keyspace.StreamValue.Judge.
-
-// A released job has a field for each dependency. Its name is the dependency's, with one of these prefixes.
-const (
-	resultPrefix  = "after:"
-	droppedPrefix = "dropped:"
-	failedPrefix  = "failed:"
-)
 
 // These limits are part of the replicated behavior.
 const (
-	// maxCarriedResults limits the bytes of the results in a released job.
-	maxCarriedResults = 1 << 20
-	// earlyHistory is how long a cancellation is remembered without a work queue, in ms.
+	// earlyHistory is how long a cancellation or a workflow is remembered without a work queue, in ms.
 	earlyHistory = 24 * 60 * 60 * 1000
+	// longestHistory keeps the end of a history from overflowing.
+	longestHistory = math.MaxInt64 / 4
 	// edgesPerEntry is how many edges of a workflow count as one scheduled entry in a step's budget.
 	edgesPerEntry = 2
 )
@@ -46,7 +39,7 @@ func (h workflowHost) Cancellation(group string) (now, until int64) {
 	if g := h.s.Group([]byte(group)); g != nil && g.Policy().History > 0 {
 		history = g.Policy().History
 	}
-	return h.now, h.now + min(history, math.MaxInt64/4)
+	return h.now, h.now + min(history, longestHistory)
 }
 
 // awaited returns a copy of the dependency on the outcome of an entry in a group, unless that is final.
@@ -72,11 +65,17 @@ func noteSuccess(c *Call, s *keyspace.StreamValue, group []byte, id streams.ID, 
 	s.WorkflowsForWrite().Succeed(d, hostOf(c, s))
 }
 
-func noteDead(q *queueGroup, id streams.ID) {
-	if d, ok := awaited(q.s, q.name, id); ok {
-		d.State = workflow.Dead
-		q.s.WorkflowsForWrite().Update(d)
+func noteDead(q *queueGroup, id, deadID streams.ID) {
+	d, ok := awaited(q.s, q.name, id)
+	if !ok {
+		return
 	}
+	d.State = workflow.Dead
+	if d.Step != nil {
+		d.Step = new(*d.Step)
+		d.Step.DeadID = deadID
+	}
+	q.s.WorkflowsForWrite().Update(d)
 }
 
 // noteRedriven lets the dependents of a dead job wait for the new entry that a redrive has added.
@@ -91,13 +90,31 @@ func noteRedriven(s *keyspace.StreamValue, group []byte, dead, as streams.ID) {
 // work queue, no group records the cancellation.
 func noteAborted(c *Call, s *keyspace.StreamValue, id streams.ID, recorded bool) {
 	for _, d := range s.Workflows().Of(id) {
-		d.State = workflow.Cancelled
+		d.State = cancelledState(c, s.Group([]byte(d.Group)), id)
 		s.WorkflowsForWrite().Update(d)
 		if !recorded {
 			forgetName(s, d.Name)
 			s.WorkflowsForWrite().Record(d.Name, d.Group, hostOf(c, s))
 		}
 	}
+}
+
+// cancelledState returns the state of a dependency on a cancelled job. g may be nil.
+func cancelledState(c *Call, g *groups.Group, id streams.ID) workflow.State {
+	if c.Level >= feature.StoppedJobs && g != nil && g.Aborted(id) {
+		return workflow.Stopping
+	}
+	return workflow.Cancelled
+}
+
+// isCancelledStep reports whether an entry is that of a step that is cancelled, alone or with its workflow.
+func isCancelledStep(s *keyspace.StreamValue, id streams.ID) bool {
+	d := s.Workflows().StepOf(id)
+	if d == nil {
+		return false
+	}
+	n, _ := workflow.ParseName(d.Name)
+	return d.State == workflow.Cancelled || s.Workflows().IsCancelled(n.Workflow)
 }
 
 // awaitsFirstWorker reports whether jobs wait for an entry in a group that is not yet a work queue. s may be nil.
@@ -140,48 +157,6 @@ func cancelByName(c *Call, s *keyspace.StreamValue, name string) bool {
 
 func isScheduled(s *keyspace.StreamValue, name string) bool {
 	return s.Scheduled().Get(name) != nil || s.Workflows().Job(name) != nil
-}
-
-// maintainWorkflows continues the changes of dependencies, and adds the jobs that are ready.
-func maintainWorkflows(c *Call, key []byte, k *keyspace.Key, s *keyspace.StreamValue, t *streamMaintenance) {
-	if s.Workflows() == nil {
-		return
-	}
-	w, h := s.WorkflowsForWrite(), hostOf(c, s)
-	t.records -= w.Expire(c.Now, t.records)
-	// Each kind of work leaves a part of the budget, so that none starves another.
-	t.edges -= w.ContinueReview((t.edges+2)/3, s.Judge)
-	t.edges -= w.Propagate((t.edges+1)/2, h)
-	for first := true; s.CanRelease() && (first || t.entries > 0 && t.bytes > 0 && t.edges > 0); first = false {
-		j, after, cost := w.Release(h)
-		t.edges -= cost
-		if j == nil {
-			continue
-		}
-		e := scheduled.Entry{Name: j.Name, Fields: releasedFields(c, s, j, after)}
-		id, _ := addID{}.next(s, c.Now) // CanRelease has checked it
-		addOccurrence(c, key, k, s, &e, id)
-		t.entries--
-		t.bytes -= bytesOf(e.Fields)
-	}
-}
-
-// releasedFields returns the fields of a job, followed by the outcomes of its dependencies.
-func releasedFields(c *Call, s *keyspace.StreamValue, j *workflow.Job, after []*workflow.Dependency) [][]byte {
-	fields, remaining := slices.Grow(slices.Clip(j.Fields), 2*len(after)), maxCarriedResults
-	for _, d := range after {
-		prefix, value := resultPrefix, d.Result
-		switch {
-		case d.State != workflow.Done:
-			prefix, value = failedPrefix, dependencyState(c, s, d, c.LeaderSince)
-		case d.Dropped || len(d.Result) > remaining:
-			prefix, value = droppedPrefix, ""
-		default:
-			remaining -= len(value)
-		}
-		fields = append(fields, []byte(prefix+d.Name), []byte(value))
-	}
-	return fields
 }
 
 // dependencyState returns the state of a dependency in the terms of XQ.JOB, or "blocked". It reads no entry.

@@ -114,6 +114,7 @@ func streamCommands() []*Command {
 		&xqShards,
 		&xqTopic,
 		&xqTouch,
+		&xqWorkflow,
 		&xqTrimmed,
 	}
 }

@@ -37,8 +37,10 @@ func NewTableOf(list []*Command) *Table {
 		}
 	}
 	for _, c := range t.list {
-		if c.implies != "" {
-			c.implied = t.Lookup([]byte(c.implies))
+		for _, cmd := range append([]*Command{c}, c.Sub...) {
+			if cmd.implies != "" {
+				cmd.implied = t.Lookup([]byte(cmd.implies))
+			}
 		}
 	}
 	t.routed = slices.Concat(definitionCommands(t), shardCommands(), spanCommands(), modeCommands(), broadcastCommands())

@@ -109,6 +109,9 @@ func checkACL(rights *acl.User, user string, c *Command, args [][]byte, keys *Ke
 	}
 	why, index := rights.Check(&call)
 	if why == acl.Allowed && c.implied != nil {
+		if c.container != nil { // its key then has the position of the implied command's
+			args = args[1:]
+		}
 		return checkACL(rights, user, c.implied, args, keys, level, find)
 	}
 	if why == acl.Allowed {

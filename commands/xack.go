@@ -71,7 +71,7 @@ func acknowledge(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.I
 		groups.DropResult(g, id)
 	}
 	switch {
-	case discards && (s.Names().Has(id) || groups.HasName(g, id)): // a job may be added later that waits for it
+	case discards && (s.Names().Has(id) || groups.NamesOf(g).Has(id)): // a job may be added later that waits for it
 		groups.MarkDiscarded(g, id)
 	case !discards && s.Workflows() != nil:
 		noteSuccess(c, s, c.Args[2], id, result, dropped)
@@ -84,8 +84,8 @@ func hasFailedPermanently(g *groups.Group, id streams.ID) bool {
 	return p.FailedPermanently()
 }
 
-// noteAcked handles the consequences of acknowledgments: retention may remove the entries, and blocked readers may become eligible for
-// other entries.
+// noteAcked handles the consequences of acknowledgments: retention may remove the entries, their dependents may be released, and
+// blocked readers may become eligible for other entries.
 func noteAcked(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Group, ids []streams.ID) {
 	c.acknowledged += uint64(len(ids))
 	if c.Level >= feature.GroupCounters {
@@ -94,6 +94,7 @@ func noteAcked(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Grou
 	retainAcked(c, c.Args[1], s, ids)
 	if len(ids) > 0 {
 		pruneNamesLater(c, s)
+		releasePromptly(c, k, s, g, len(ids))
 	}
 	switch n := int64(len(ids)); {
 	case n == 0:

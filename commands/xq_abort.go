@@ -36,11 +36,16 @@ func parseXQAbort(args [][]byte) ([]streams.ID, error) {
 
 func prefetchXQAbort(t *Prefetcher, args [][]byte) {
 	s := t.stream(args[1])
-	eachID(s, args[2:], func(id streams.ID) {
-		if !t.isLost(s, id, streams.PackEntries) || !abortsUnread(s, id, t.isLost(s, id, streams.PackIDs)) {
-			t.one(s, id, streams.PackEntries)
-		}
-	})
+	eachID(s, args[2:], func(id streams.ID) { prefetchAborted(t, s, id) })
+}
+
+func prefetchAborted(t *Prefetcher, s *keyspace.StreamValue, id streams.ID) {
+	if !t.isLost(s, id, streams.PackEntries) || !abortsUnread(s, id, t.isLost(s, id, streams.PackIDs)) {
+		t.one(s, id, streams.PackEntries)
+	}
+	if t.checks == nil { // the command works around lost IDs
+		t.job(s, id, streams.PackIDs)
+	}
 }
 
 // abortsUnread reports whether a job can be canceled without its fields. Without the IDs of its block
@@ -62,18 +67,8 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 	c.Out = wire.AppendArray(c.Out, len(ids))
 	deleted := false
 	for _, id := range ids {
-		queues := unfinishedIn(c, s, id)
-		for _, name := range queues {
-			abortIn(c, s, s.GroupForWrite([]byte(name)), id)
-		}
-		aborts := len(queues) > 0 || awaitsFirstWorker(s, id)
-		if aborts {
-			freeNameOfJob(c, s, id)
-			noteAborted(c, s, id, len(queues) > 0)
-			deleted = !s.Lost(id, streams.PackIDs) && deleteFromStream(c, s, id) || deleted
-			c.SignalKey(k, c.Args[1]) // the job may have held back others
-		}
-		aborts = aborts || s != nil && giveUp(c, s, s.Workflows().Of(id))
+		aborts, gone := abortJob(c, c.Args[1], k, s, id)
+		deleted = deleted || gone
 		c.Out = wire.AppendInt(c.Out, int64(Yes(aborts)))
 	}
 	if deleted {
@@ -81,6 +76,24 @@ func runXQAbort(c *Call, ids []streams.ID) error {
 		c.Notify(EventStream, "xdel", c.Args[1])
 	}
 	return nil
+}
+
+// abortJob cancels a job in all groups, and deletes its entry. If it has ended, only its dependents and its
+// step are cancelled. s may be nil.
+func abortJob(c *Call, key []byte, k *keyspace.Key, s *keyspace.StreamValue, id streams.ID) (aborted, deleted bool) {
+	queues := unfinishedIn(c, s, id)
+	for _, name := range queues {
+		abortIn(c, s, s.GroupForWrite([]byte(name)), id)
+	}
+	if len(queues) == 0 && !awaitsFirstWorker(s, id) {
+		return s != nil && giveUp(c, s, s.Workflows().Of(id)), false
+	}
+
+	freeNameOfJob(c, s, id)
+	noteAborted(c, s, id, len(queues) > 0)
+	deleted = !s.Lost(id, streams.PackIDs) && deleteFromStream(c, s, id)
+	c.SignalKey(k, key) // the job may have held back others
+	return true, deleted
 }
 
 // abortIn cancels a job in one group.

@@ -29,7 +29,7 @@ var xqJob = Parsed(Command{
 	History: [][2]string{
 		{"0.7.0", "Added the `ORNEW` option and the `result-dropped` field."},
 		{"0.9.0", "Added `BLOCK` with `NAME`, and the fields for attempts and dependencies."},
-		{"0.10.0", "Added the `type` and `started` fields."},
+		{"0.10.0", "Added the `type`, `started`, `name` and `workflow` fields."},
 	},
 	Forms:       []Form{{Name: "XQ.JOB with ORNEW", Level: feature.JobNames, Is: hasOrNew}},
 	FormerCheck: checkFormerJob,
@@ -145,8 +145,22 @@ func runXQJob(c *Call, o jobQuery) error {
 	if j.State == groups.JobRunning && !o.block && mustStartAckWait(c) {
 		return ErrExpired
 	}
-	c.Out = appendJob(c.Out, c, g, &j, jobRevision(g, &j), 0)
+	o.reply(c, s, g, &j, jobRevision(g, &j))
 	return nil
+}
+
+func (o *jobQuery) reply(c *Call, s *keyspace.StreamValue, g *groups.Group, j *groups.Job, revision string) {
+	var name jobName
+	switch {
+	case c.Level < feature.WholeWorkflows:
+		c.Out = appendJob(c.Out, c, g, j, revision, 0)
+		return
+	case !o.byName:
+		name = nameOfJob(s, g, j)
+	case j.State != groups.JobUnknown || s.Workflows().Step(string(o.name)) != nil:
+		name = describeName(s, g, string(o.name), j)
+	}
+	c.Out = name.appendTo(appendJob(c.Out, c, g, j, revision, name.fields()), c.Proto)
 }
 
 // appendEarly replies for a group that no worker has set up yet. g may be nil.
@@ -168,7 +182,7 @@ func (o *jobQuery) appendEarly(c *Call, s *keyspace.StreamValue, g *groups.Group
 	if j.State == groups.JobWaiting && !emulates070 && mayBeReceived(c, s, j.ID) {
 		j.State = groups.JobScheduled
 	}
-	c.Out = appendJob(c.Out, c, g, &j, "", 0)
+	o.reply(c, s, g, &j, "")
 }
 
 // mayBeReceived reports whether any group may have delivered an existing entry. A group that has
@@ -226,22 +240,32 @@ func jobsOf(c *Call, s *keyspace.StreamValue, g *groups.Group, began int64) grou
 func (o *jobQuery) find(c *Call, s *keyspace.StreamValue, g *groups.Group) groups.Job {
 	jobs := jobsOf(c, s, g, ackWaitBegan(c))
 	if !o.byName {
-		return jobs.Job(o.id)
+		j := jobs.Job(o.id)
+		if j.State != groups.JobUnknown {
+			return j
+		}
+		if step, ok := stepJob(s, g, s.Workflows().StepOf(o.id)); ok {
+			return step
+		}
+		return j
 	}
-	if id, ok := g.NamedJob(string(o.name)); ok {
+
+	name := string(o.name)
+	next := s.Scheduled().Get(name)
+	_, isRecorded := g.NamedJob(name)
+	isRecorded = isRecorded || (c.Level >= feature.TextsFirst && g.Policy().History > 0)
+	if id, ok := entryOfName(s, g, name); ok && (isRecorded || next == nil) {
 		if j := jobs.Job(id); j.State != groups.JobUnknown {
 			return j
 		}
 	}
-	if next := s.Scheduled().Get(string(o.name)); next != nil {
+	if next != nil {
 		return groups.Job{State: groups.JobScheduled, Due: next.At}
 	}
-	if id, ok := s.Names().Get(string(o.name)); ok {
-		if j := jobs.Job(id); j.State != groups.JobUnknown {
-			return j
-		}
+	if step, ok := stepJob(s, g, s.Workflows().Step(name)); ok {
+		return step
 	}
-	if at, ok := s.Workflows().CancelledAt(string(o.name), c.Now); ok {
+	if at, ok := s.Workflows().CancelledAt(name, c.Now); ok {
 		return groups.Job{State: groups.JobCancelled, Finished: at}
 	}
 	return groups.Job{Attempts: -1}
@@ -278,45 +302,26 @@ func countJobFields(j *groups.Job) int {
 }
 
 func appendJobFields(b []byte, proto wire.Proto, g *groups.Group, j *groups.Job) []byte {
-	field := func(name string, applies bool) bool {
-		b = wire.AppendBulkString(b, name)
-		if !applies {
-			b = wire.AppendNull(b, proto)
-		}
-		return applies
-	}
-	text := func(name string, value *string, applies bool) {
-		if field(name, applies) {
-			b = wire.AppendBulkString(b, *value)
-		}
-	}
-	number := func(name string, value int64, applies bool) {
-		if field(name, applies) {
-			b = wire.AppendInt(b, value)
-		}
-	}
-	id := func(name string, value streams.ID) {
-		if field(name, !value.IsZero()) {
-			b = appendID(b, value)
-		}
-	}
-	id("id", j.ID)
-	text("state", new(j.State.String()), true)
-	number("attempts", j.Attempts, j.Attempts >= 0)
-	text("consumer", new(g.Name(j.Consumer)), j.Consumer != groups.NoOwner)
-	number("due", j.Due, j.Due != 0)
-	number("finished", j.Finished, j.Finished != 0)
-	text("error", &j.Error, j.Error != "")
-	text("progress", j.Progress, j.Progress != nil)
-	text("result", j.Result, j.Result != nil)
-	id("dead-id", j.DeadID)
-	id("redriven-as", j.RedrivenAs)
+	m := mapReply{b, proto}
+	m.id("id", j.ID)
+	m.text("state", j.State.String(), true)
+	m.number("attempts", j.Attempts, j.Attempts >= 0)
+	m.text("consumer", g.Name(j.Consumer), j.Consumer != groups.NoOwner)
+	m.time("due", j.Due)
+	m.time("finished", j.Finished)
+	m.text("error", j.Error, j.Error != "")
+	m.optionalText("progress", j.Progress)
+	m.optionalText("result", j.Result)
+	m.id("dead-id", j.DeadID)
+	m.id("redriven-as", j.RedrivenAs)
 	if j.Type != "" {
-		text("type", &j.Type, true)
+		m.text("type", j.Type, true)
 	}
 	if j.Started != 0 {
-		number("started", j.Started, true)
+		m.time("started", j.Started)
 	}
+
+	b = m.b
 	if j.Failed != nil {
 		b = wire.AppendArray(wire.AppendBulkString(b, "earlier-attempts"), len(j.Failed))
 		for _, a := range j.Failed {

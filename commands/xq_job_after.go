@@ -6,6 +6,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/workflow"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -64,10 +65,14 @@ func appendWaiting(b []byte, c *Call, s *keyspace.StreamValue, g *groups.Group, 
 // replyWaiting is the reply of XQ.JOB, which also lists the dependencies.
 func replyWaiting(c *Call, s *keyspace.StreamValue, g *groups.Group, j *workflow.Job, revision string) {
 	c.Cost += len(j.After)
-	c.Out = appendWaiting(c.Out, c, s, g, j, revision, 1)
+	name, reportsName := describeName(s, g, j.Name, &groups.Job{}), c.Level >= feature.WholeWorkflows
+	c.Out = appendWaiting(c.Out, c, s, g, j, revision, 1+Yes(reportsName)*name.fields())
 	c.Out = wire.AppendArray(wire.AppendBulkString(c.Out, "after"), len(j.After))
 	for _, name := range j.After {
 		d := s.Workflows().Dependency(workflow.Key{Name: name, Group: j.Group})
 		c.Out = wire.AppendBulkString(wire.AppendBulkString(wire.AppendArray(c.Out, 2), name), dependencyState(c, s, d, ackWaitBegan(c)))
+	}
+	if reportsName {
+		c.Out = name.appendTo(c.Out, c.Proto)
 	}
 }

@@ -355,7 +355,7 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.INFO jobs => ["ACKWAIT", "2000", "HISTORY", "60000"]
 		J 1 => "unknown"
 		XQ.SET jobs GROUP g`},
-	{"the jobs that finished first are dropped first", "HISTORY 60000 HISTORYBYTES 1100", `
+	{"the results of the jobs that finished first are dropped first", "HISTORY 60000 HISTORYBYTES 1100", `
 		ALL c
 		XQ.NACK jobs g c FAIL IDS 1 1 ERROR kept
 		XQ.ACK jobs g 3 ` + strings.Repeat("r", 300) + `
@@ -364,8 +364,8 @@ var jobStories = []struct{ name, settings, lines string }{
 		XQ.ACK jobs g 4 ` + strings.Repeat("r", 909) + ` => the limit is 908 with this group's HISTORYBYTES
 		J 4 => "running"
 		J 1 => "kept"
-		J 2 => "done"
-		J 3 => "unknown"`},
+		J 2 => "result", "rrr
+		J 3 => "result-dropped", 1`},
 	{"a value past its limit changes nothing", "HISTORY 60000", `
 		ALL c
 		XQ.ACK jobs g 1 fine 2 ` + strings.Repeat("r", 65537) + ` => the result has 65537 bytes; the limit is 65536

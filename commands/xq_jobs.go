@@ -10,7 +10,6 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -19,31 +18,19 @@ import (
 var xqJobs = Parsed(Command{
 	Name: "xq.jobs", Syntax: "XQ.JOBS key group [state [COUNT count] [CURSOR cursor]]",
 	Summary: "Returns the jobs of a work queue that are in one state, or the number of jobs in each state.",
-	Differences: "With a state, it returns the cursor of the next page, or `0` after the last, and the jobs. Each has the fields of XQ.JOB, the `name` " +
-		"of a schedule, and the `cursor` that continues after it. `COUNT` defaults to 100. Without HISTORY, the counts of finished jobs are null. See [listing jobs](../build/jobs.md#listing-and-counting-jobs).",
+	Differences: "With a state, it returns the cursor of the next page, or `0` after the last, and the jobs. Each has the fields of XQ.JOB, " +
+		"and the `cursor` that continues after it. `COUNT` defaults to 100. Without HISTORY, the counts of finished jobs are null. See [listing jobs](../build/jobs.md#listing-and-counting-jobs).",
 	Since: "0.7.0", Group: "queue",
 	Complexity: "O(M log N) with M the number of jobs returned. Without a state, O(P) with P the number of pending entries.",
 	Level:      feature.JobLists,
 	Arguments: []Argument{
-		KeyArgument, groupArgument, {Name: "state", Type: "string", Optional: true}, CountArgument,
-		{Name: "cursor", Type: "string", Token: "CURSOR", Optional: true},
+		KeyArgument, groupArgument, {Name: "state", Type: "string", Optional: true}, CountArgument, cursorArgument,
 	},
 	Arity: -3, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(1, "RO", "access"),
 	Class: Read,
 	Tips:  []string{"nondeterministic_output"},
 }, parseXQJobs, runXQJobs, nil)
-
-const (
-	defaultJobs = 100
-	maxJobs     = 1000
-	// maxSkippedJobs is how many candidates in other states end a page.
-	maxSkippedJobs = 1000
-	// MaxJobsBytes is the size from which a page gets no further job.
-	MaxJobsBytes = 512 << 10
-	// LastJobsCursor starts a listing, and ends it.
-	LastJobsCursor = "0"
-)
 
 var (
 	listedStates = []groups.JobState{
@@ -73,23 +60,15 @@ func parseXQJobs(args [][]byte) (o jobsQuery, err error) {
 	if o.state == groups.JobUnknown {
 		return o, Instead(errJobState, args[3])
 	}
-	o.count = defaultJobs
-	cursor := []byte(LastJobsCursor)
-	r := optionReader{args: args[4:]}
+	r, paging := optionReader{args: args[4:]}, pageOptions{count: defaultJobs, cursor: []byte(LastJobsCursor)}
 	for r.next() {
-		switch {
-		case r.is("count"):
-			o.count = min(r.number(1, queueopts.NoLimit), maxJobs)
-		case r.is("cursor"):
-			cursor = r.text()
-		default:
-			r.invalid = true
-		}
+		paging.read(&r)
 	}
-	if err := r.err(); err != nil || string(cursor) == LastJobsCursor {
+	o.count = paging.count
+	if err := r.err(); err != nil || string(paging.cursor) == LastJobsCursor {
 		return o, err
 	}
-	o.after, err = hex.AppendDecode(nil, cursor)
+	o.after, err = hex.AppendDecode(nil, paging.cursor)
 	if err != nil || len(o.after) < 8 || o.state != groups.JobScheduled && len(o.after) != binary.Size(groups.JobPosition{}) {
 		return o, errJobsCursor
 	}
@@ -114,14 +93,13 @@ func runXQJobs(c *Call, o jobsQuery) error {
 	if o.state == groups.JobUnknown {
 		return appendJobCounts(c, s, jobs)
 	}
-	page := jobsPage{c: c, g: g, limit: o.count, next: LastJobsCursor}
+	page := jobsPage{newPage(c, o.count), s, g}
 	if o.state == groups.JobScheduled {
-		page.addSchedules(s, o.after)
+		page.addSchedules(o.after)
 	} else {
 		page.addJobs(jobs, o)
 	}
-	c.Out = wire.AppendBulkString(wire.AppendArray(c.Out, 2), page.next)
-	c.Out = append(wire.AppendArray(c.Out, int(page.n)), page.rows...)
+	page.reply()
 	return nil
 }
 
@@ -152,43 +130,35 @@ func isUnrecorded(c *Call, g *groups.Group, state groups.JobState) bool {
 
 // jobsPage builds the list in a reply.
 type jobsPage struct {
-	c        *Call
-	g        *groups.Group
-	limit, n int64
-	skipped  int
-	rows     []byte
-	last     string // the cursor of the last candidate
-	next     string
+	page
+	s *keyspace.StreamValue
+	g *groups.Group
 }
 
-// admits reports whether the page has room for another candidate. If not, it sets the next cursor.
-func (p *jobsPage) admits() bool {
-	p.c.Cost++
-	if p.n < p.limit && p.skipped < maxSkippedJobs && len(p.rows) < MaxJobsBytes {
-		return true
-	}
-	p.next = p.last
-	return false
+// add appends a job with the cursor p.last.
+func (p *jobsPage) add(j *groups.Job, name jobName) {
+	p.complete(appendJob(p.rows, p.c, p.g, j, jobRevision(p.g, j), name.fields()+1), name)
 }
 
-// add appends a job with the cursor p.last. name is nil unless it is a schedule.
-func (p *jobsPage) add(j *groups.Job, name *string) {
-	p.complete(appendJob(p.rows, p.c, p.g, j, jobRevision(p.g, j), listedFields), name)
-}
-
-// listedFields is the number of fields that complete appends.
-const listedFields = 2
-
-// complete ends the last job of rows.
-func (p *jobsPage) complete(rows []byte, name *string) {
-	b := wire.AppendBulkString(rows, "name")
-	if name == nil {
-		b = wire.AppendNull(b, p.c.Proto)
-	} else {
-		b = wire.AppendBulkString(b, *name)
-	}
-	p.rows = wire.AppendBulkString(wire.AppendBulkString(b, "cursor"), p.last)
+// complete ends the last job of rows with its name and its cursor.
+func (p *jobsPage) complete(rows []byte, name jobName) {
+	p.rows = wire.AppendBulkString(wire.AppendBulkString(name.appendTo(rows, p.c.Proto), "cursor"), p.last)
 	p.n++
+}
+
+// nameOf returns the name of a job that has an entry. Lower levels report only those of scheduled jobs.
+func (p *jobsPage) nameOf(j *groups.Job) jobName {
+	if p.c.Level < feature.WholeWorkflows {
+		return jobName{}
+	}
+	return nameOfJob(p.s, p.g, j)
+}
+
+func (p *jobsPage) scheduledName(name string) jobName {
+	if p.c.Level < feature.WholeWorkflows {
+		return jobName{name: name, known: true}
+	}
+	return describeName(p.s, p.g, name, &groups.Job{})
 }
 
 func (p *jobsPage) addJobs(jobs groups.JobLister, o jobsQuery) {
@@ -200,7 +170,7 @@ func (p *jobsPage) addJobs(jobs groups.JobLister, o jobsQuery) {
 		}
 		p.last = fmt.Sprintf("%016x%016x%016x%016x", at[0], at[1], at[2], at[3])
 		if j.State == o.state {
-			p.add(&j, nil)
+			p.add(&j, p.nameOf(&j))
 		} else {
 			p.skipped++
 		}
@@ -209,7 +179,8 @@ func (p *jobsPage) addJobs(jobs groups.JobLister, o jobsQuery) {
 }
 
 // addSchedules lists the jobs that wait for others last, as if they were due at the end of time.
-func (p *jobsPage) addSchedules(s *keyspace.StreamValue, after []byte) {
+func (p *jobsPage) addSchedules(after []byte) {
+	s := p.s
 	due, name := int64(math.MinInt64), ""
 	if after != nil {
 		due, name = int64(binary.BigEndian.Uint64(after)^1<<63), string(after[8:])+"\x00" // the smallest name after it
@@ -225,7 +196,7 @@ func (p *jobsPage) addSchedules(s *keyspace.StreamValue, after []byte) {
 		if !admits(e.At, e.Name) {
 			return false
 		}
-		p.add(&groups.Job{State: groups.JobScheduled, Due: e.At}, &e.Name)
+		p.add(&groups.Job{State: groups.JobScheduled, Due: e.At}, p.scheduledName(e.Name))
 		return true
 	})
 	if due != math.MaxInt64 {
@@ -235,6 +206,7 @@ func (p *jobsPage) addSchedules(s *keyspace.StreamValue, after []byte) {
 		if !admits(math.MaxInt64, j.Name) {
 			return
 		}
-		p.complete(appendWaiting(p.rows, p.c, s, p.g, j, waitingRevision(s, j), listedFields), &j.Name)
+		name := p.scheduledName(j.Name)
+		p.complete(appendWaiting(p.rows, p.c, s, p.g, j, waitingRevision(s, j), name.fields()+1), name)
 	}
 }

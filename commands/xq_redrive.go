@@ -148,7 +148,7 @@ func (r *redrive) find(deadStream *keyspace.StreamValue, key, group []byte, leve
 // canceled or replaced.
 func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space *redriveSpace) (bool, error) {
 	s, checks := space.s, c.Level >= feature.RedriveLimits
-	if wasCancelled(c, s, l.id) {
+	if wasCancelled(c, s, l.id) || isCancelledStep(s, l.id) {
 		return false, nil
 	}
 	if replaced, err := isReplaced(c, s, l); replaced || err != nil {

@@ -159,13 +159,20 @@ func prefetchAfter(t *Prefetcher, s *keyspace.StreamValue, a *afterOptions) {
 
 // scheduleAfter runs the command. s is nil if the key is missing.
 func scheduleAfter(c *Call, k *keyspace.Key, s *keyspace.StreamValue, o *scheduleOptions) error {
-	switch {
-	case s.Shard() != nil:
+	if s.Shard() != nil {
 		return errAfterOnTopic
-	case s != nil && o.isRepeated(c, s):
+	}
+	name, isStep := stepName(c, o.Name, o.Fields)
+	if isStep {
+		if err := checkAccepts(s, name); err != nil {
+			return err
+		}
+	}
+	if s != nil && o.isRepeated(c, s) {
 		c.Out = wire.AppendInt(c.Out, 0)
 		return nil
 	}
+
 	after, err := o.after.resolve(c, s)
 	if err != nil {
 		return err
@@ -178,12 +185,18 @@ func scheduleAfter(c *Call, k *keyspace.Key, s *keyspace.StreamValue, o *schedul
 			c.gaps().derive(c, c.Args[1])
 		}
 		forgetName(s, o.Name)
-		j := workflow.Job{Name: o.Name, Group: o.after.group, Always: o.after.always, Fields: cloneFields(o.Fields)}
+		j := workflow.Job{Name: o.Name, Group: o.after.group, After: o.after.names, Always: o.after.always, Fields: cloneFields(o.Fields)}
+		if isStep { // before Add, in which a cancelled dependency cancels the job
+			trackStep(c, s, &j, name.Workflow)
+		}
 		s.WorkflowsForWrite().Add(j, after, hostOf(c, s))
 		for _, d := range after {
 			if _, imported := o.after.imported[d.Name]; imported && !d.State.Final() && !d.Deleted && !d.ID.IsZero() {
 				recordName(c, s, d.Name, d.ID)
 			}
+		}
+		if isStep {
+			adoptDependencies(c, s, &j, name.Workflow)
 		}
 		c.DB.Touch(k)
 	}
@@ -232,12 +245,17 @@ func (a *afterOptions) dependency(c *Call, s *keyspace.StreamValue, g *groups.Gr
 		return d, fmt.Errorf("ERR the job '%s' cannot wait for itself", Quoted(c.Args[2]))
 	case w.Dependency(d.Key) != nil:
 		d = *w.Dependency(d.Key)
+		if d.Step != nil && d.Dropped && g != nil { // a step keeps its result only while it is awaited
+			if result := groups.Finished(g, d.ID, c.Now).Result; result != nil {
+				d.Result, d.Dropped = *result, false
+			}
+		}
 	case e != nil && (e.Cron != nil || e.Every > 0):
 		return d, fmt.Errorf("ERR the dependency '%s' is a recurring schedule: a job can wait only for one that runs once", Quoted([]byte(name)))
 	case e != nil:
 	case j != nil:
 		d.State = j.State()
-	case cancelled:
+	case cancelled, w.Step(name) != nil && w.Step(name).ID.IsZero():
 		d.State = workflow.Cancelled
 	case isImported && (imported.State.Final() || imported.ID.IsZero()):
 		d = imported
@@ -260,6 +278,9 @@ func (a *afterOptions) dependency(c *Call, s *keyspace.StreamValue, g *groups.Gr
 
 // entryOfName returns the entry that a schedule has added. g may be nil.
 func entryOfName(s *keyspace.StreamValue, g *groups.Group, name string) (id streams.ID, ok bool) {
+	if d := s.Workflows().Step(name); d != nil {
+		return d.ID, !d.ID.IsZero()
+	}
 	if g != nil {
 		id, ok = g.NamedJob(name)
 	}
@@ -283,7 +304,16 @@ func followRedrives(g *groups.Group, id streams.ID, now int64) (_ streams.ID, re
 
 // readOutcome completes a dependency that has an ID. It returns false if the job is unknown. g may be nil.
 func readOutcome(c *Call, s *keyspace.StreamValue, g *groups.Group, d *workflow.Dependency) (known bool) {
-	var record groups.Job
+	record := readRecord(c, g, d)
+	if !d.State.Final() {
+		d.Deleted = !s.Lost(d.ID, streams.PackIDs) && !s.Has(d.ID)
+		s.Judge(d)
+	}
+	return d.State != workflow.Missing || record.Discarded || g == nil && !d.Deleted
+}
+
+// readRecord is the part of readOutcome that needs only the group.
+func readRecord(c *Call, g *groups.Group, d *workflow.Dependency) (record groups.Job) {
 	d.ID, record = followRedrives(g, d.ID, c.Now)
 	switch {
 	case record.Discarded:
@@ -294,15 +324,11 @@ func readOutcome(c *Call, s *keyspace.StreamValue, g *groups.Group, d *workflow.
 			d.Result = *record.Result
 		}
 	case record.State == groups.JobCancelled, g != nil && g.Aborted(d.ID):
-		d.State = workflow.Cancelled
+		d.State = cancelledState(c, g, d.ID)
 	case record.State == groups.JobDead:
 		d.State = workflow.Dead
 	}
-	if !d.State.Final() {
-		d.Deleted = !s.Lost(d.ID, streams.PackIDs) && !s.Has(d.ID)
-		s.Judge(d)
-	}
-	return d.State != workflow.Missing || record.Discarded || g == nil && !d.Deleted
+	return record
 }
 
 // checkReplaceable returns an error if a schedule without AFTER would break a workflow. s may be nil.
@@ -316,6 +342,8 @@ func (o *scheduleOptions) checkReplaceable(s *keyspace.StreamValue) error {
 	case s.Workflows().Job(o.Name) != nil:
 		return fmt.Errorf("ERR the job '%s' waits for other jobs, and cannot be replaced: use another name", name)
 	case awaited == nil:
+	case s.Scheduled().Get(o.Name) == nil && s.Workflows().Step(o.Name) != nil:
+		return fmt.Errorf("ERR the name '%s' belongs to a step of a workflow: use another name", name)
 	case s.Scheduled().Get(o.Name) == nil:
 		return fmt.Errorf("ERR the name '%s' is taken while other jobs wait for its job: use another name", name)
 	case o.Cron != nil || o.Every != 0:

@@ -296,8 +296,8 @@ func TestLargeWorkflowsChangeInSteps(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it has one goroutine")
 	const dependents = 10_000
 	for command, want := range map[string]string{
-		"XACK jobs g #a":   fmt.Sprint(`"scheduled", 0, "waiting", `, dependents),
-		"XQ.ABORT jobs #a": `"scheduled", 0, "waiting", 0`,
+		"XACK jobs g #a":                   fmt.Sprint(`"scheduled", 0, "waiting", `, dependents),
+		"XQ.ABORT jobs #a\nXACK jobs g #a": `"scheduled", 0, "waiting", 0`,
 	} {
 		m := playFlow(t, flowQueue, "XQ.SCHEDULE jobs a AFTER g 0 * k a\nPASS 0\nR w")
 		for i := range dependents {

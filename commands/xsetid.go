@@ -66,7 +66,7 @@ func parseSetID(args [][]byte) (o setIDOptions, err error) {
 	return o, nil
 }
 
-var errSetIDBelowAwaited = errors.New("ERR The ID specified in XSETID is smaller than that of a job for which other jobs wait: cancel or retry those first")
+var errSetIDBelowAwaited = errors.New("ERR The ID specified in XSETID is smaller than that of a job for which other jobs wait, or of a step: cancel or retry those jobs, or forget the workflow")
 
 func runXSetID(c *Call, o setIDOptions) error {
 	_, s, err := c.StreamForWrite(c.Args[1])
@@ -87,7 +87,7 @@ func runXSetID(c *Call, o setIDOptions) error {
 		}
 	}
 
-	if s.Workflows().AwaitsAbove(o.last) {
+	if s.Workflows().RefersAbove(o.last) {
 		return errSetIDBelowAwaited
 	}
 	if o.last.Less(s.LastID()) {

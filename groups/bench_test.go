@@ -228,7 +228,7 @@ func BenchmarkHistory(b *testing.B) {
 				for seq := range uint64(100) {
 					g.Finish(streams.ID{Ms: batch ^ 1, Seq: seq}, int64(batch/3), nil)
 				}
-				g.LimitRecords(1)
+				g.LimitRecords(groups.RecordLimits{Shards: 1, TextsFirst: true})
 			}
 		})
 	}

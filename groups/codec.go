@@ -47,7 +47,7 @@ func (g *Group) NeedsLevel2() bool {
 // format returns the lowest version that can represent the group.
 func (g *Group) format() byte {
 	switch {
-	case g.tally.Missed != Missed{} || g.hasTypes():
+	case g.tally.Missed != Missed{}, g.hasTypes(), g.records != nil && g.records.droppedTexts > 0:
 		return formatTypes
 	case g.records.attemptsSize() > 0:
 		return formatAttempts

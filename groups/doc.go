@@ -53,8 +53,8 @@
 //
 // JobLister.Job derives the state of an unfinished job from the PEL and the group's position. Records add what those cannot tell: the
 // last error and the progress of pending jobs and, with Policy.History, finished jobs and the names of their schedules (records.go).
-// They also list a job's last failed attempts (attempts.go), which are dropped first at the limit. A history has each job's
-// type, and the start of its last attempt (starts.go).
+// They also list a job's last failed attempts (attempts.go), which are dropped first at the limit, before the texts of
+// results and errors (records_limits.go). A history has each job's type, and the start of its last attempt (starts.go).
 // Ack leaves no record; Finish, FinishDead and Abort do. Any record can be dropped without changing a delivery.
 // JobLister lists one state without visiting the others, through indexes that snapshots do not store (job_list.go).
 //
@@ -107,7 +107,8 @@
 // are varints; s marks signed (zigzag) ones. Equal states produce equal blocks.
 //
 //	header:    version (byte, 1; 2 for work queues; 3 for delivery rules; 4 for upgraded rules or parked
-//	           entries; 5 for records; 6 for attempts; 7 for missed entries and types),
+//	           entries; 5 for records; 6 for attempts; 7 for missed entries, types and
+//	           dropped texts),
 //	           last-delivered ms, seq, entries-read s, next order,
 //	           next consumer, number of consumers, number of pending entries
 //	           version 2 continues: deliveries, redeliveries, acked, dead; ackwait, first and
@@ -137,7 +138,8 @@
 //	           kind (byte, 14 for pending jobs, 15 for finished jobs, 16 for names), then for
 //	           each job the fields that detail.fields lists. In version 6, kinds 17 and 18 have the
 //	           attempts of pending and finished jobs as that text: for each, the time s, and the
-//	           length-prefixed consumer and error. In version 7, kind 19 has the rows of records.started
+//	           length-prefixed consumer and error. In version 7, kind 19 has the rows of records.started,
+//	           and the state in kind 13 has 8 added if the history has dropped the job's text
 //
 // The JobNames of a stream have a block for each name, by ID: ms, seq and the length-prefixed name. The first block continues with the
 // ID at which the check of names continues.

@@ -85,6 +85,14 @@ func (l JobLister) Unfinished(id streams.ID) JobState {
 	return l.Group.stateOf(p, l.Now, l.Began)
 }
 
+// Recorded returns what the group knows about a job that is pending or finished. It reads no entry.
+func (l JobLister) Recorded(id streams.ID) Job {
+	if p, pending := l.Group.Get(id); pending && !l.Group.Aborted(id) {
+		return l.Group.pendingJob(p, l.Now, l.Began)
+	}
+	return l.Group.finishedJob(id, l.Now)
+}
+
 // passed reports whether the group will not deliver an ID as a new entry.
 func (g *Group) passed(id streams.ID) bool { return !g.LastID().Less(id) || g.rules.Done(id) }
 
@@ -101,6 +109,15 @@ func WillExamine(g *Group, id streams.ID) bool {
 	}
 	_, queued := g.rules.ahead.queued.get(new(idKey(id)))
 	return queued
+}
+
+// HasDeliverable reports whether the group has an entry up to last that it has not examined, or a new one
+// that no other job of its sub-queue holds back.
+func HasDeliverable(g *Group, last streams.ID) bool {
+	if g.subs == nil || g.rules == nil || g.last.Less(last) {
+		return WillExamine(g, last)
+	}
+	return g.rules.ahead.queued.rows > int(g.subs.blocked)
 }
 
 // accepts reports whether an entry exists, and passes the filter or was requeued in spite of it.
@@ -201,9 +218,16 @@ func (g *Group) finishedJob(id streams.ID, now int64) Job {
 	}
 	d := r.ofFinished.get(id)
 	j := Job{
-		ID: id, State: JobState(job[finishedState]), Attempts: unordered(job[finishedAttempts]), Finished: r.time(job[finishedTime]),
+		ID: id, State: stateIn(&job), Attempts: unordered(job[finishedAttempts]), Finished: r.time(job[finishedTime]),
 		Error: d.err, Result: d.optionalText(), ResultDropped: !d.hasText && d.text == droppedResult, DeadID: d.deadID, RedrivenAs: d.redrivenAs,
 		Failed: r.attemptsOfFinished.attempts(id), Discarded: d.attempts == discardedJob,
+	}
+	switch {
+	case job[finishedState]&textDropped == 0:
+	case j.State == JobDone:
+		j.ResultDropped = true
+	default:
+		j.Error = errorDropped
 	}
 	j.Type, j.Started = g.startOf(id)
 	if j.Attempts == 0 {

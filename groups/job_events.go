@@ -75,7 +75,7 @@ const droppedResult = "dropped"
 // DropResult records that a job which Finish has just recorded had a result that could not be stored.
 func DropResult(g *Group, id streams.ID) {
 	if HasFinished(g, id) {
-		g.records.added += g.records.ofFinished.set(detail{id: id, text: droppedResult})
+		g.records.added += g.records.replaceOutcome(detail{id: id, text: droppedResult})
 	}
 }
 
@@ -85,7 +85,7 @@ func MarkDiscarded(g *Group, id streams.ID) {
 		r := g.records
 		d := r.ofFinished.get(id)
 		d.attempts = discardedJob
-		r.added += r.ofFinished.set(d)
+		r.added += r.replaceOutcome(d)
 	}
 }
 
@@ -100,12 +100,12 @@ func (g *Group) FinishDead(p Pending, now int64, deadID streams.ID) {
 
 // RecordRedrive records that the dead letter of a job was added to the stream under a new ID.
 func (g *Group) RecordRedrive(id, deadID, as streams.ID) {
-	if g.records == nil {
+	if !HasFinished(g, id) {
 		return
 	}
 	if d := g.records.ofFinished.get(id); d.deadID == deadID {
 		d.deadID, d.redrivenAs = streams.ID{}, as
-		g.records.ofFinished.set(d)
+		g.records.replaceOutcome(d)
 	}
 }
 
@@ -114,8 +114,9 @@ func (g *Group) recordFinished(p Pending, state JobState, now int64, d detail) {
 		return
 	}
 	r := g.editRecords()
-	r.addFinished(&row{p.ID.Ms, p.ID.Seq, r.column(now), uint64(state), ordered(g.attempts(p)), uint64(p.Owner)})
-	r.added += finishedBytes + r.ofFinished.set(d)
+	job := row{p.ID.Ms, p.ID.Seq, r.column(now), uint64(state), ordered(g.attempts(p)), uint64(p.Owner)}
+	r.addFinished(&job)
+	r.added += finishedBytes + r.addOutcome(&job, d)
 	r.finishAttempts(p.ID)
 }
 

@@ -144,7 +144,7 @@ func (l JobLister) descendFinished(state JobState, before JobPosition, visit job
 	if before[0] != math.MaxUint64 {
 		from = key{r.column(unordered(before[0])), before[2], before[3]}
 	}
-	r.byTimeOf(uint64(state)).descend(from, func(job *row) bool {
+	r.byTimeOf(state).descend(from, func(job *row) bool {
 		at := JobPosition{ordered(r.time(job[0])), 0, job[1], job[2]}.complement()
 		return g.expiryOf(job[0]) > l.Now && visit(at, job.id(1))
 	})
@@ -215,7 +215,7 @@ func (l JobLister) mayExist(id streams.ID) bool {
 func (l JobLister) countFinished(n *JobCounts) {
 	g, r := l.Group, l.Group.records
 	for _, state := range []JobState{JobDone, JobDead, JobCancelled} {
-		byTime := r.byTimeOf(uint64(state))
+		byTime := r.byTimeOf(state)
 		n[state] = int64(byTime.rows)
 		byTime.ascend(key{}, func(job *row) bool {
 			expired := g.expiryOf(job[0]) <= l.Now
@@ -228,7 +228,7 @@ func (l JobLister) countFinished(n *JobCounts) {
 	r.finished.ascend(idKey(g.LastID()), func(job *row) bool {
 		id := job.id(idMs)
 		if g.expiryOf(job[finishedTime]) > l.Now && !g.Reached(id) && l.accepts(id) {
-			n[job[finishedState]]--
+			n[stateIn(job)]--
 		}
 		return true
 	})

@@ -4,6 +4,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
+	"iter"
 )
 
 // JobNames maps the name of a schedule to the latest job that it has added. A stream has one for its
@@ -41,6 +42,15 @@ func (n *JobNames) Get(name string) (id streams.ID, ok bool) {
 		return id, false
 	}
 	return trees.OfMap(n.byName).Get(name)
+}
+
+// From yields the names in byte order, from one.
+func (n *JobNames) From(first string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if n.byName != nil {
+			trees.OfMap(n.byName).Ascend(first, func(name string, _ streams.ID) bool { return yield(name) })
+		}
+	}
 }
 
 // Has reports whether a job has a name.
@@ -194,8 +204,13 @@ func (g *Group) NamedJob(name string) (id streams.ID, ok bool) {
 	return g.records.names.Get(name)
 }
 
-// HasName reports whether a group knows the name of a job.
-func HasName(g *Group, id streams.ID) bool { return g.records != nil && g.records.names.Has(id) }
+// NamesOf returns the names in a group's history, for reading. g may be nil.
+func NamesOf(g *Group) *JobNames {
+	if g == nil || g.records == nil {
+		return new(JobNames)
+	}
+	return &g.records.names
+}
 
 // ForgetName reverses NameJob.
 func (g *Group) ForgetName(name string) {

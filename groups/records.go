@@ -1,8 +1,6 @@
 package groups
 
 import (
-	"cmp"
-	"math"
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
@@ -32,6 +30,9 @@ type records struct {
 	finished table               // ID -> time, state, attempts, consumer
 	started  table               // ID -> time, type: the last attempts of pending and finished jobs (starts.go)
 	byTime   [JobCancelled]table // time, ID: the finished jobs of each state; see byTimeOf
+	texts    [JobDead]texts      // the results and the errors of finished jobs; see textsOf
+	// droppedTexts counts the rows of finished that have the flag textDropped.
+	droppedTexts int
 	// offset is added to the times in the tables, so that Shift need not visit them.
 	offset int64
 	// highest is an upper bound of the IDs in finished.
@@ -107,13 +108,16 @@ func (ds *details) set(d detail) (size int64) {
 	return d.size()
 }
 
-func (ds *details) delete(id streams.ID) {
+// delete removes a job's detail, and returns it, or nil.
+func (ds *details) delete(id streams.ID) *detail {
 	if ds.bytes == 0 {
-		return
+		return nil
 	}
-	if old, ok := trees.Of(ds.tree).Delete(detailItem{id: id}); ok {
+	old, ok := trees.Of(ds.tree).Delete(detailItem{id: id})
+	if ok {
 		ds.bytes -= old.size()
 	}
+	return old.detail
 }
 
 func (ds *details) ascend(from streams.ID, fn func(*detail) bool) {
@@ -153,6 +157,9 @@ func (r *records) clone() *records {
 	for i := range r.byTime {
 		c.byTime[i] = r.byTime[i].clone()
 	}
+	for i := range r.texts {
+		c.texts[i].byTime = r.texts[i].byTime.clone()
+	}
 	c.ofPending, c.ofFinished, c.names = r.ofPending.clone(), r.ofFinished.clone(), r.names.Clone()
 	c.attemptsOfPending, c.attemptsOfFinished = r.attemptsOfPending.clone(), r.attemptsOfFinished.clone()
 	return &c
@@ -180,16 +187,29 @@ func (r *records) memory() int64 {
 	for i := range r.byTime {
 		bytes += tableOverhead + r.byTime[i].bytes
 	}
+	for i := range r.texts {
+		bytes += tableOverhead + r.texts[i].byTime.bytes
+	}
 	return bytes
 }
 
 // byTimeOf returns the table of a finished state.
-func (r *records) byTimeOf(state uint64) *table { return &r.byTime[state-uint64(JobDone)] }
+func (r *records) byTimeOf(state JobState) *table { return &r.byTime[state-JobDone] }
+
+// stateIn returns the state in a row of records.finished.
+func stateIn(job *row) JobState { return JobState(job[finishedState] &^ textDropped) }
+
+// timeKey returns the key of a row of records.finished in the tables by time.
+func timeKey(job *row) *key { return &key{job[finishedTime], job[idMs], job[idSeq]} }
 
 func (r *records) clearByTime() {
 	for i := range r.byTime {
 		r.byTime[i] = newTable(schema{cols: 3, keys: 3})
 	}
+	for i := range r.texts {
+		r.texts[i] = texts{byTime: newTable(schema{cols: 3, keys: 3})}
+	}
+	r.droppedTexts = 0
 }
 
 // oldest returns the row of byTime that has finished first.
@@ -208,11 +228,23 @@ func (r *records) time(column uint64) int64 { return unordered(column) + r.offse
 // addFinished adds a row to finished, or replaces one.
 func (r *records) addFinished(job *row) {
 	if old, replaced := r.finished.insert(job); replaced {
-		r.byTimeOf(old[finishedState]).delete(&key{old[finishedTime], old[idMs], old[idSeq]})
+		r.unindex(&old)
 	}
-	r.byTimeOf(job[finishedState]).insert(&row{job[finishedTime], job[idMs], job[idSeq]})
+	r.byTimeOf(stateIn(job)).insert(&row{job[finishedTime], job[idMs], job[idSeq]})
+	if job[finishedState]&textDropped != 0 {
+		r.droppedTexts++
+	}
 	if id := job.id(idMs); r.highest.Less(id) {
 		r.highest = id
+	}
+}
+
+// unindex removes what depends on a row that has left finished.
+func (r *records) unindex(job *row) {
+	r.byTimeOf(stateIn(job)).delete(timeKey(job))
+	r.removeOutcome(job)
+	if job[finishedState]&textDropped != 0 {
+		r.droppedTexts--
 	}
 }
 
@@ -222,8 +254,7 @@ func (g *Group) dropFinished(id streams.ID) {
 		return
 	}
 	if old, ok := r.finished.delete(new(idKey(id))); ok {
-		r.byTimeOf(old[finishedState]).delete(&key{old[finishedTime], id.Ms, id.Seq})
-		r.ofFinished.delete(id)
+		r.unindex(&old)
 		r.attemptsOfFinished.delete(id)
 		g.dropStart(id)
 	}
@@ -241,103 +272,6 @@ func (g *Group) reconfigureRecords() {
 		r.clearByTime()
 		r.ofFinished, r.attemptsOfFinished, r.names = details{}, details{}, JobNames{}
 	}
-}
-
-// dropOldestRecord drops one record: of a finished job if there is one, and an error or a progress only after all names.
-func (g *Group) dropOldestRecord() {
-	r := g.records
-	if oldest, ok := r.oldest(); ok {
-		g.dropFinished(oldest.id(1))
-		r.names.delete(oldest.id(1))
-	} else if id, ok := r.names.byID.seek(streams.MinID); ok {
-		r.names.delete(id)
-	} else {
-		id, _ = r.ofPending.seek(streams.MinID)
-		r.ofPending.delete(id)
-		g.changed(id, id)
-	}
-}
-
-// freeRecords drops one record that exceeds the limit. Lists of attempts go first.
-func (g *Group) freeRecords() {
-	if !g.dropAttempts() {
-		g.dropOldestRecord()
-	}
-}
-
-// In the methods below, shards is the number of groups that divide Policy.HistoryBytes: 1, except in a topic.
-
-func (g *Group) recordsLimit(shards int) int64 {
-	return cmp.Or(g.Policy().HistoryBytes, DefaultHistoryBytes) / int64(shards)
-}
-
-func (g *Group) recordsExceedLimit(shards int) bool { return g.records.size() > g.recordsLimit(shards) }
-
-// MaxResult returns the size of the longest result that the history can hold.
-func (g *Group) MaxResult(shards int) int64 {
-	return max(g.recordsLimit(shards)-finishedBytes-detailBytes, 0)
-}
-
-// LimitRecords makes space for the records that were added since its last call. Call it after each command.
-func (g *Group) LimitRecords(shards int) {
-	r := g.records
-	if r == nil {
-		return
-	}
-	for before := r.size() - r.added; r.size() > before && g.recordsExceedLimit(shards); {
-		g.freeRecords()
-	}
-	r.added = 0
-}
-
-// MaxErrorsKept returns a number of new errors that exceeds what LimitRecords can keep. If a command records
-// that many, LimitRecords drops all records of pending jobs with lower IDs.
-func MaxErrorsKept(g *Group, shards int) int {
-	limit := g.recordsLimit(shards)
-	if g.records != nil {
-		limit = max(limit, g.records.size())
-	}
-	return int(limit/detailBytes) + 1
-}
-
-// DropDetail removes the error, the attempts and the progress of a pending job.
-func DropDetail(g *Group, id streams.ID) {
-	if g.records != nil {
-		g.records.ofPending.delete(id)
-		g.records.attemptsOfPending.delete(id)
-	}
-}
-
-// NextRecordExpiry returns when ExpireRecords will have work, in Unix ms, or 0 for never.
-func (g *Group) NextRecordExpiry(shards int) int64 {
-	switch r := g.records; {
-	case r == nil:
-	case g.recordsExceedLimit(shards):
-		return 1
-	case r.finished.rows > 0:
-		oldest, _ := r.oldest()
-		return min(g.expiryOf(oldest[0]), math.MaxInt64/2)
-	}
-	return 0
-}
-
-func (g *Group) expiryOf(column uint64) int64 {
-	return saturatingAdd(max(g.records.time(column), 0), g.Policy().History)
-}
-
-// ExpireRecords drops at most limit records that are too old, or exceed a lowered Policy.HistoryBytes. It returns their number.
-func (g *Group) ExpireRecords(now int64, shards, limit int) (dropped int) {
-	for ; dropped < limit; dropped++ {
-		if at := g.NextRecordExpiry(shards); at == 0 || at > now {
-			break
-		}
-		if g.recordsExceedLimit(shards) {
-			g.freeRecords()
-		} else {
-			g.dropOldestRecord()
-		}
-	}
-	return dropped
 }
 
 // History summarizes a group's records.

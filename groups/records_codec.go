@@ -147,7 +147,7 @@ func (g *Group) validRecord(kind byte, job *row, d *detail) bool {
 	case abortedBlock:
 		return p.Owner != NoOwner
 	case finishedBlock:
-		state := job[finishedState]
+		state := job[finishedState] &^ textDropped
 		return history && !unfinished && state >= uint64(JobDone) && state <= uint64(JobCancelled) && job[finishedOwner] <= math.MaxUint32
 	case startedBlock:
 		return history && (pending || HasFinished(g, id)) && g.types.isType(job[startedType])
@@ -169,6 +169,8 @@ func (g *Group) addRecord(kind byte, job *row, d detail) {
 		r.aborted.insert(job)
 	case finishedBlock:
 		r.addFinished(job)
+	case finishedDetailsBlock:
+		r.replaceOutcome(d)
 	case namesBlock:
 		r.names.Set(d.text, d.id)
 	default:
@@ -192,5 +194,13 @@ func (g *Group) checkRecords() error {
 	if err == nil && (restored.records.size() != r.size() || r.byTime[0].rows+r.byTime[1].rows+r.byTime[2].rows != r.finished.rows) {
 		return errors.New("invariant 8: the records are miscounted")
 	}
+	if err == nil && restored.records.textCounts() != r.textCounts() {
+		return errors.New("invariant 8: the texts of the records are miscounted")
+	}
 	return err
+}
+
+func (r *records) textCounts() [5]int64 {
+	results, errs := r.textsOf(JobDone), r.textsOf(JobDead)
+	return [...]int64{int64(results.byTime.rows), results.bytes, int64(errs.byTime.rows), errs.bytes, int64(r.droppedTexts)}
 }

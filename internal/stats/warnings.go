@@ -43,6 +43,12 @@ type GroupWarning struct {
 	// AwaitsMemory is set if the stream's index for COMPACTBY cannot grow, because memory is nearly full.
 	// With a group, it concerns that group's sub-queues.
 	AwaitsMemory bool `json:"awaits_memory,omitempty"`
+	// ReleaseAwaitsMemory is set if the stream releases no job that waits for others, because memory is nearly full.
+	ReleaseAwaitsMemory bool `json:"release_awaits_memory,omitempty"`
+	// HistoryBytes is the size of the group's records and ended workflows, if that is large while memory is nearly full.
+	HistoryBytes int64 `json:"history_bytes,omitempty"`
+	// WorkflowBytes is like HistoryBytes for the stream's waiting jobs and unfinished workflows. It needs no group.
+	WorkflowBytes int64 `json:"workflow_bytes,omitempty"`
 	// FullBy is REFUSE or REFUSEBYTES, if the stream has reached it. With a group, the cause is that
 	// group's unfinished entries. Without one, no limit deletes the stream's entries.
 	FullBy string `json:"full_by,omitempty"`
@@ -72,6 +78,9 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		to.HeldLimit = cmp.Or(to.HeldLimit, from.HeldLimit)
 		to.TrimsKeys = cmp.Or(to.TrimsKeys, from.TrimsKeys)
 		to.AwaitsMemory = to.AwaitsMemory || from.AwaitsMemory
+		to.ReleaseAwaitsMemory = to.ReleaseAwaitsMemory || from.ReleaseAwaitsMemory
+		to.HistoryBytes += from.HistoryBytes
+		to.WorkflowBytes += from.WorkflowBytes
 		to.FullBy = cmp.Or(to.FullBy, from.FullBy)
 		to.FiltersChanges = cmp.Or(to.FiltersChanges, from.FiltersChanges)
 		to.ZeroLimits = cmp.Or(to.ZeroLimits, from.ZeroLimits)

@@ -74,6 +74,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 	pt.packs = s.o.Disk.Packs.NewReplica(pt, pt.Machine, uint32(pt.group.ID()))
 	pt.Machine.OnWait(s.waitForDisk)
 	pt.Machine.WatchMemory(func() (used, limit int64) { return s.o.Memory.Used(), s.o.Memory.Max() })
+	pt.Machine.WatchPacking(func(recent int64) bool { return s.Packer.IsBehind(recent) })
 	pt.Machine.OnPreload(s.o.Disk.Packs.Declared)
 	if s.o.Cluster == nil {
 		pt.Machine.SetStandalone()

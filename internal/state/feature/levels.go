@@ -149,4 +149,8 @@ const (
 	UserHistory     = 10 // The state records what users have lost, and the requirepass of each node.
 	JobTypes        = 10 // XREADGROUP has TYPES. A history records each job's type, and the start of its last attempt.
 	DistinctJobs    = 10 // XQ.SCHEDULE has SAMETYPE. After the due time, DEDUP without ONCE compares the fields.
+	WholeWorkflows  = 10 // A stream tracks each workflow and its steps, for XQ.WORKFLOW. XQ.JOB reports the name of a job.
+	StoppedJobs     = 10 // The dependents of a job that is cancelled in flight wait until it is no longer pending.
+	PromptRelease   = 10 // An acknowledgment releases small jobs itself. While memory is scarce, a release waits only for deliverable entries.
+	TextsFirst      = 10 // A history drops texts before states, and errors while memory is scarce. It has no names of unfinished jobs.
 )

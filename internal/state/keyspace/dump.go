@@ -96,7 +96,7 @@ func (s *StreamValue) level() uint32 {
 	level := uint32(feature.First)
 	switch {
 	case s.workflows != nil:
-		level = feature.Workflows
+		level = s.workflows.Level()
 	case s.scheduled.HasDedup():
 		level = feature.ScheduleDedup
 	case !s.trimmedBelow.IsZero():

@@ -192,6 +192,6 @@ func (s *StreamValue) ShiftTimes(ms, now int64) {
 		s.workflows.Shift(ms)
 	}
 	s.requestedAt, s.freedAt = min(s.requestedAt, now), min(s.freedAt, now)
-	s.yielded = false
+	s.yielded, s.sweepAt = false, 0
 	s.scheduleMaintenance()
 }

@@ -158,7 +158,7 @@ func (s *StreamValue) ClearMaintenanceRequest() {
 }
 
 // initialMaintenance returns when a restored stream first needs maintenance: 1 (immediately) if retention may have work in it, or it
-// has an index, names of jobs, or a group with delivery rules, records, an idle limit or recently missed entries,
+// has an index, names of jobs, ended workflows, or a group with delivery rules, records, an idle limit or recently missed entries,
 // and otherwise 0 (never).
 func (s *StreamValue) initialMaintenance() int64 {
 	r := s.retention
@@ -166,7 +166,8 @@ func (s *StreamValue) initialMaintenance() int64 {
 	expires := func(g *heldGroup) bool {
 		return g.group.Policy().LongestAway() > 0 || g.group.History().Bytes > 0 || g.group.Tally().Missed.Recent > 0
 	}
-	if mayTrim || !s.trimmedBelow.IsZero() || s.index != nil || s.names.Len() > 0 || s.HasRules() || slices.ContainsFunc(s.groups, expires) {
+	hasJobs := s.names.Len() > 0 || s.workflows.HasEnded()
+	if mayTrim || !s.trimmedBelow.IsZero() || s.index != nil || hasJobs || s.HasRules() || slices.ContainsFunc(s.groups, expires) {
 		return 1
 	}
 	return 0

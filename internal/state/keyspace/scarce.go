@@ -2,10 +2,16 @@ package keyspace
 
 import (
 	"math"
+	"slices"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/trees"
 )
+
+// LowestBacklog is MaxBacklog when memory is scarcest.
+const LowestBacklog = 512
 
 // MaxBacklog is 0, unless the leader has logged that its memory is scarce. It is then the number of
 // existing entries above which a stream or a group waits before it indexes them.
@@ -18,6 +24,36 @@ func (v *View) MaxBacklog() int { return v.maxBacklog }
 func (st *State) SetMaxBacklog(entries int) {
 	st.maxBacklog = entries
 	st.changed = true
+	if st.level >= feature.TextsFirst {
+		st.maintainForMemory()
+	}
+}
+
+// maintainForMemory schedules the work that depends on MaxBacklog. Streams with such work have records
+// that expire, or wait for memory, so all are in the maintenance queues.
+func (st *State) maintainForMemory() {
+	for _, d := range slices.Clone(st.maintained) {
+		for _, item := range trees.Of(d.maintenance).Items() {
+			k, _ := d.Get([]byte(item.name), st.now)
+			if k != nil && k.active() != nil && k.active().dependsOnMemory() {
+				s, _ := d.GetForWrite([]byte(item.name), st.now).StreamForWrite()
+				s.RequestMaintenance(st.now)
+			}
+		}
+	}
+}
+
+func (s *StreamValue) dependsOnMemory() bool {
+	limits := s.RecordLimits()
+	exceeds := func(g *heldGroup) bool { return g.group.NextRecordExpiry(limits) == 1 }
+	return s.workflows.HasReady() || slices.ContainsFunc(s.groups, exceeds)
+}
+
+// RecordLimits returns what limits the records of the stream's groups. The stream must not be that of a View.
+func (s *StreamValue) RecordLimits() groups.RecordLimits {
+	st := s.db.state
+	textsFirst := st.level >= feature.TextsFirst
+	return groups.RecordLimits{Shards: s.Shards(), TextsFirst: textsFirst, Scarce: textsFirst && st.maxBacklog > 0}
 }
 
 func (rs *restorer) scarce(body []byte) error {

@@ -22,6 +22,8 @@ type State struct {
 	ownership                 Ownership
 	broadcast                 *Broadcast
 	maxBacklog                int
+	level                     uint32 // see SetEntry; snapshots store neither this nor now
+	now                       int64
 	users                     userTree
 	userHistory               userTree
 	scripts                   scriptTree
@@ -76,6 +78,9 @@ func (st *State) DB(i int) *DB {
 	return st.dbs[i]
 }
 
+// SetEntry sets the feature level and the time of the following commands, the latter in Unix ms.
+func (st *State) SetEntry(level uint32, now int64) { st.level, st.now = level, now }
+
 // Begin starts the command with the given ordinal in the log entry with the given index. Keys, streams and groups that were previously
 // returned for writing must no longer be modified.
 func (st *State) Begin(index uint64, ordinal uint32) {
@@ -95,8 +100,9 @@ func (st *State) End(soon int64) {
 		if at := c.group.group.TakeFree(); at != 0 {
 			c.stream.RequestMaintenance(max(at, soon))
 		}
-		c.group.group.LimitRecords(c.stream.Shards())
-		if at := c.group.group.NextRecordExpiry(c.stream.Shards()); at != 0 {
+		limits := c.stream.RecordLimits()
+		c.group.group.LimitRecords(limits)
+		if at := c.group.group.NextRecordExpiry(limits); at != 0 {
 			c.stream.RequestMaintenance(max(at, soon))
 		}
 	}

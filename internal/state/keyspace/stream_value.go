@@ -28,13 +28,14 @@ type StreamValue struct {
 	role          *topicRole   // nil unless the stream is part of a topic
 	scheduled     scheduled.Entries
 	names         groups.JobNames // of the unfinished jobs that schedules have added
-	workflows     *workflow.Graph // nil unless jobs wait for others, or were cancelled while they did
+	workflows     *workflow.Graph // nil unless it has workflows, or jobs wait for others or were cancelled while they did
 	unreviewed    []idRange       // see ReviewDependencies; empty between commands
 	index         *keyed.Index    // nil without UNIQUEBY and COMPACTBY
 	trimmedBelow  streams.ID      // see TrimmedBelow
 	requestedAt   int64           // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64           // its time in the database's maintenance queue; 0 if it is not queued
 	freedAt       int64           // see RequestRetention; may differ between replicas
+	sweepAt       int64           // see PostponeSweep; may differ between replicas
 	yielded       bool            // maintenanceAt must not move forward in the queue; see Yield
 	outdated      bool            // a group needs an upgrade
 	unordered     bool            // see State.HasUnordered
@@ -73,7 +74,7 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
 		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), names: s.names.Clone(),
-		index: s.index.Clone(), trimmedBelow: s.trimmedBelow, requestedAt: s.requestedAt, freedAt: s.freedAt,
+		index: s.index.Clone(), trimmedBelow: s.trimmedBelow, requestedAt: s.requestedAt, freedAt: s.freedAt, sweepAt: s.sweepAt,
 		unordered: s.unordered, hasQueue: s.hasQueue, yielded: s.yielded, workflows: s.workflows.Clone(),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/workflow"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -18,6 +19,9 @@ const reviewedAtOnce = 64
 
 // maxScarceCopies is how many bytes of shared results are released regardless of memory.
 const maxScarceCopies = 16 << 20
+
+// releaseRetry is the interval at which a release that waits for memory is checked, in ms.
+const releaseRetry = 2000
 
 type idRange struct{ from, to streams.ID }
 
@@ -37,6 +41,7 @@ func (s *StreamValue) WorkflowsForWrite() *workflow.Graph {
 			}
 		}
 	}
+	s.workflows.SetTime(s.db.state.now)
 	return s.workflows
 }
 
@@ -59,7 +64,7 @@ func (s *StreamValue) noteDeleted(from, to streams.ID) {
 
 // noteGroupDeleted sets GroupStats.DeletedAt, after a group was deleted or created.
 func (s *StreamValue) noteGroupDeleted(name string, at streams.ID) {
-	if s.workflows.Group(name).Jobs > 0 {
+	if s.workflows.Group(name).Jobs > 0 || s.workflows.HasFlows() {
 		s.workflows.SetGroupDeleted(name, at)
 		s.ReviewDependencies(streams.MinID, streams.MaxID)
 	}
@@ -67,10 +72,19 @@ func (s *StreamValue) noteGroupDeleted(name string, at streams.ID) {
 
 // endWorkflows runs after each command that has changed a stream with workflows.
 func (s *StreamValue) endWorkflows() {
+	s.workflows.SetTime(s.db.state.now)
 	for _, r := range s.unreviewed {
 		s.workflows.Review(r.from, r.to, reviewedAtOnce, s.Judge)
 	}
 	s.unreviewed = nil
+
+	changed := s.workflows.TakeChangedFlows()
+	for _, id := range changed {
+		s.NameChanged(id)
+	}
+	if changed != nil && s.workflows.HasEnded() { // the history may be at its limit
+		s.RequestMaintenance(s.db.state.now + maintenanceGranularity)
+	}
 	if s.workflows.Empty() {
 		s.workflows = nil
 	}
@@ -79,26 +93,55 @@ func (s *StreamValue) endWorkflows() {
 
 // CanRelease reports whether a waiting job is ready, and the stream has an ID and the memory for it.
 func (s *StreamValue) CanRelease() bool {
-	return s.workflows.HasReady() && s.LastID() != streams.MaxID && !s.releaseAwaitsMemory()
+	st := s.db.state
+	return s.workflows.HasReady() && s.LastID() != streams.MaxID && !s.ReleaseAwaitsMemory(st.maxBacklog, st.level)
 }
 
-// releaseAwaitsMemory keeps the copies of shared results, which no check of maxmemory has admitted, from
-// piling up. While memory is scarce, the next job waits until its group has received all entries.
-func (s *StreamValue) releaseAwaitsMemory() bool {
-	if s.db.state.MaxBacklog() == 0 || s.workflows.Copies() <= maxScarceCopies {
+// ReleaseAwaitsMemory keeps the copies of shared results, which no check of maxmemory has admitted, from
+// piling up. While memory is scarce, the next job waits until its group has received the entries that it
+// can deliver. When memory is scarcest, it waits for all, because they may share one blocked ORDERBY value.
+func (s *StreamValue) ReleaseAwaitsMemory(maxBacklog int, level uint32) bool {
+	if maxBacklog == 0 || !s.workflows.HasReady() || s.workflows.Copies() <= maxScarceCopies {
 		return false
 	}
 	g := s.Group([]byte(s.workflows.NextReady().Group))
 	last, _ := s.LastEntryID()
-	return g == nil || groups.WillExamine(g, last)
+	switch {
+	case g == nil:
+		return true
+	case level < feature.PromptRelease || maxBacklog <= LowestBacklog:
+		return groups.WillExamine(g, last)
+	}
+	return groups.HasDeliverable(g, last)
 }
 
+// PostponeSweep keeps cancelled workflows from scheduling maintenance before a time, in Unix ms.
+func (s *StreamValue) PostponeSweep(until int64) { s.sweepAt = until }
+
 // nextForWorkflows returns when the workflows need maintenance, in Unix ms, or 0 for never.
-func (s *StreamValue) nextForWorkflows() int64 {
-	if w := s.workflows; s.CanRelease() || w.HasQueued() || w.HasReview() {
+func (s *StreamValue) nextForWorkflows() (at int64) {
+	w := s.workflows
+	if w == nil {
+		return 0
+	}
+	if s.CanRelease() || w.HasQueued() || w.HasReview() || w.HasForgetting() {
 		return 1
 	}
-	return (s.workflows.NextExpiry() + maintenanceGranularity - 1) / maintenanceGranularity * maintenanceGranularity
+
+	at = math.MaxInt64
+	if expiry := w.NextExpiry(); expiry != 0 {
+		at = (expiry + maintenanceGranularity - 1) / maintenanceGranularity * maintenanceGranularity
+	}
+	if w.HasSweep() {
+		at = min(at, max(s.sweepAt, 1))
+	}
+	if w.HasReady() && s.LastID() != streams.MaxID {
+		at = min(at, s.db.state.now/releaseRetry*releaseRetry+releaseRetry)
+	}
+	if at == math.MaxInt64 {
+		return 0
+	}
+	return at
 }
 
 // Judge derives the state of a dependency that has an ID, and is not final. It reads no entry.
@@ -114,6 +157,9 @@ func (s *StreamValue) Judge(d *workflow.Dependency) {
 		mayRun = pending || groups.WillExamine(g, d.ID)
 	}
 	switch {
+	case d.State == workflow.Stopping && pending:
+	case d.State == workflow.Stopping:
+		d.State = workflow.Cancelled
 	case pending && p.Owner != groups.NoOwner:
 		d.State = workflow.Open
 	case pending && p.FailedPermanently() && !d.Deleted:
@@ -125,12 +171,12 @@ func (s *StreamValue) Judge(d *workflow.Dependency) {
 	}
 }
 
-// IDOfName returns the ID under which NameChanged reports a name to the JobObserver. Names can share one.
+// IDOfName returns the ID under which NameChanged reports a name or the ID of a workflow to the JobObserver. Names can share one.
 func IDOfName(name string) streams.ID {
 	return streams.ID{Ms: math.MaxUint64, Seq: xxh3.HashString(name)}
 }
 
-// NameChanged notifies the JobObserver that a job without an entry may have a new state.
+// NameChanged notifies the JobObserver that a job without an entry, or a workflow, may have a new state.
 func (s *StreamValue) NameChanged(name string) {
 	if s.db.state.jobs.Enabled() {
 		id := IDOfName(name)

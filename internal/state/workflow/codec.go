@@ -20,6 +20,8 @@ const (
 	blockJob
 	blockGroup
 	blockRecord
+	blockFlow
+	blockStep
 )
 
 // block is an encoding that is being built.
@@ -62,9 +64,11 @@ func (w *Graph) ForEachBlock(fn func(block []byte) error) (err error) {
 		return stats.DeletedAt.IsZero() || emit(begin(blockGroup).text(name).id(stats.DeletedAt))
 	})
 	trees.OfMap(&w.records.byName).Scan(func(name string, r record) bool {
-		b := binary.AppendVarint(begin(blockRecord).text(name), r.at+w.records.offset)
-		return emit(binary.AppendVarint(b, r.until+w.records.offset))
+		b := binary.AppendVarint(begin(blockRecord).text(name), r.at+w.offset)
+		return emit(binary.AppendVarint(b, r.until+w.offset))
 	})
+	trees.OfMap(&w.flows).Scan(func(_ string, f *Flow) bool { return emit(w.appendFlow(begin(blockFlow), f)) })
+	trees.Of(w.dependencies).Scan(func(d *Dependency) bool { return d.Step == nil || emit(w.appendStep(begin(blockStep), d)) })
 	return err
 }
 
@@ -78,7 +82,7 @@ func (w *Graph) appendDependency(b block, d *Dependency) block {
 }
 
 func (w *Graph) appendJob(b block, j *Job) block {
-	b = b.text(j.Name).text(j.Group).number(j.order).flags(j.Always, j.forced).number(uint64(len(j.After)))
+	b = b.text(j.Name).text(j.Group).number(j.order).flags(j.Always, j.forced, j.held).number(uint64(len(j.After)))
 	for _, name := range j.After {
 		e, _ := trees.Of(w.edges).Get(edge{on: Key{name, j.Group}, job: j.Name})
 		b = append(b.text(name), byte(e.seen))
@@ -140,6 +144,10 @@ func (l *Loader) AddBlock(b []byte) error {
 		_, twice := trees.OfMap(&l.graph.records.byName).Get(rec.name)
 		r.require(!twice && rec.until < math.MaxInt64/2)
 		l.graph.records.add(rec)
+	case blockFlow:
+		l.graph.readFlow(r)
+	case blockStep:
+		l.graph.readStep(r)
 	default:
 		r.Fail()
 	}
@@ -151,9 +159,13 @@ func (l *Loader) AddBlock(b []byte) error {
 
 // Finish validates the graph, and returns it. It is nil if there was no block.
 func (l *Loader) Finish() (*Graph, error) {
-	if l.graph != nil && l.graph.Empty() {
+	if l.graph == nil {
+		return nil, nil
+	}
+	if l.graph.Empty() {
 		return nil, ErrCorrupt
 	}
+	l.graph.finishFlows()
 	return l.graph, l.graph.Check()
 }
 
@@ -171,6 +183,9 @@ func (w *Graph) readDependency(r *reader) {
 	r.flags(&d.Dropped, &d.Deleted, &queued)
 	d.Result = r.text()
 	r.require(d.State < states && w.Dependency(d.Key) == nil)
+	if r.Failed {
+		return
+	}
 	w.replaceDependency(nil, d)
 	if queued {
 		trees.Of(w.queued).Set(edge{on: d.Key, job: r.text()})
@@ -179,7 +194,7 @@ func (w *Graph) readDependency(r *reader) {
 
 func (w *Graph) readJob(r *reader) {
 	j := &Job{Name: r.text(), Group: r.text(), order: r.Uvarint()}
-	r.flags(&j.Always, &j.forced)
+	r.flags(&j.Always, &j.forced, &j.held)
 	for n := r.Uvarint(); n > 0 && !r.Failed; n-- {
 		d, seen := w.Dependency(Key{r.text(), j.Group}), outcome(r.Byte())
 		if d == nil || seen > failure {

@@ -12,24 +12,25 @@ import (
 // State is the state of a dependency. Snapshots store its values.
 type State uint8
 
-// The states of a dependency. All after Done are failures.
+// The states of a dependency. All after Done are failures, except Stopping.
 const (
 	Open State = iota // it may still succeed without an operator
 	Done
 	Cancelled
 	Dead
 	Parked
-	Missing // the group will not deliver it
-	Blocked // it is a waiting job, and one of its own dependencies has failed
+	Missing  // the group will not deliver it
+	Blocked  // it is a waiting job, and one of its own dependencies has failed
+	Stopping // it is cancelled, but its worker may still run it
 	states
 )
 
-var stateNames = [states]string{"open", "done", "cancelled", "dead", "parked", "unknown", "blocked"}
+var stateNames = [states]string{"open", "done", "cancelled", "dead", "parked", "unknown", "blocked", "cancelled"}
 
 // String returns the name of the state in replies and exports.
 func (s State) String() string { return stateNames[s] }
 
-// ParseState is the inverse of State.String.
+// ParseState is the inverse of State.String. It never returns Stopping.
 func ParseState(name string) (State, bool) {
 	for s := range states {
 		if s.String() == name {
@@ -49,26 +50,49 @@ func (k Key) compare(other Key) int {
 	return cmp.Or(strings.Compare(k.Name, other.Name), strings.Compare(k.Group, other.Group))
 }
 
-// Dependency is a job that others wait for.
+// Dependency is a job that others wait for, or a step of a workflow.
 type Dependency struct {
 	Key
 	ID      streams.ID // zero until the job has an entry
 	State   State
-	Deleted bool // the entry has left the stream; not maintained in a final state
-	Dropped bool // the worker could not store its result
-	Result  string
+	Deleted bool   // the entry has left the stream; not maintained in a final state
+	Dropped bool   // it had a result that Result lacks
+	Result  string // kept only while jobs wait for it
+	Step    *Step  // nil unless it belongs to a workflow
 	edges   int
 }
 
 func (d *Dependency) size() int64 {
-	return int64(dependencyOverhead + len(d.Name) + len(d.Group) + len(d.Result))
+	return int64(dependencyOverhead+len(d.Name)+len(d.Group)+len(d.Result)) + d.Step.size()
+}
+
+// trimmed drops what no job needs any more. It returns nil if that is the whole dependency.
+func (d *Dependency) trimmed() *Dependency {
+	switch {
+	case d.edges > 0:
+	case d.Step == nil:
+		return nil
+	case d.Result != "":
+		d.Result, d.Dropped = "", true
+	}
+	return d
 }
 
 func (d *Dependency) copies() int64 { return int64(len(d.Result)) * int64(max(d.edges-1, 0)) }
 
-func (d *Dependency) indexed() bool { return !d.ID.IsZero() && !d.State.Final() }
+// indexOf returns the tree that has a dependency by its ID, or nil. d may be nil.
+func (w *Graph) indexOf(d *Dependency) *trees.Tree[*Dependency] {
+	switch {
+	case d == nil || d.ID.IsZero():
+	case !d.State.Final():
+		return w.byID
+	case d.Step != nil:
+		return w.finalSteps
+	}
+	return nil
+}
 
-// Dependency returns a dependency, which must not be modified, or nil if no job waits for it.
+// Dependency returns a dependency, which must not be modified, or nil.
 func (w *Graph) Dependency(k Key) *Dependency {
 	if w == nil {
 		return nil
@@ -96,7 +120,7 @@ func (w *Graph) Of(id streams.ID) []Dependency { return w.between(id, id, 1) }
 
 // between is like Of for the first limit entries in a range.
 func (w *Graph) between(from, to streams.ID, limit int) (all []Dependency) {
-	if w == nil {
+	if w == nil || trees.Of(w.byID).Len() == 0 {
 		return nil
 	}
 	trees.Of(w.byID).Ascend(&Dependency{ID: from}, func(d *Dependency) bool {
@@ -112,13 +136,13 @@ func (w *Graph) between(from, to streams.ID, limit int) (all []Dependency) {
 	return all
 }
 
-// AwaitsAbove reports whether the outcome of an entry above id is still awaited.
-func (w *Graph) AwaitsAbove(id streams.ID) bool {
-	if w == nil {
-		return false
+// RefersAbove reports whether an entry above id is a step, or its outcome is still awaited.
+func (w *Graph) RefersAbove(id streams.ID) bool {
+	endsAbove := func(t *trees.Tree[*Dependency]) bool {
+		last, ok := trees.Of(t).Max()
+		return ok && id.Less(last.ID)
 	}
-	last, ok := trees.Of(w.byID).Max()
-	return ok && id.Less(last.ID)
+	return w != nil && (endsAbove(w.byID) || endsAbove(w.finalSteps))
 }
 
 // Update replaces a dependency with a changed copy, unless its state is final.
@@ -128,32 +152,49 @@ func (w *Graph) Update(d Dependency) {
 	if old.State.Final() || d == *old {
 		return
 	}
-	w.replaceDependency(old, &d)
-	if outcomeOf(d.State) != outcomeOf(old.State) || d.State == Cancelled {
+	if d.Step != nil && (d.State != old.State || d.ID != old.ID) {
+		w.noteChange(old, &d)
+	}
+	w.replaceDependency(old, d.trimmed())
+	if d.edges > 0 && (outcomeOf(d.State) != outcomeOf(old.State) || d.State == Cancelled) {
 		trees.Of(w.queued).Set(edge{on: d.Key})
 	}
 }
 
-// replaceDependency updates the trees. Either argument may be nil.
+// replaceDependency updates the trees and the workflow. Either argument may be nil.
 func (w *Graph) replaceDependency(old, d *Dependency) {
+	w.storeDependency(old, d)
+	w.countStep(old, d)
+	if old != nil && old.edges > 0 && (d == nil || d.edges == 0) {
+		trees.Of(w.queued).Delete(edge{on: old.Key})
+	}
+}
+
+func (w *Graph) storeDependency(old, d *Dependency) {
+	index := w.indexOf(d)
 	if old != nil {
-		w.bytes -= old.size()
-		w.copies -= old.copies()
-		if old.indexed() && (d == nil || !d.indexed() || d.ID != old.ID) {
-			trees.Of(w.byID).Delete(old)
+		w.countDependency(old, -1)
+		if from := w.indexOf(old); from != nil && (from != index || d.ID != old.ID) {
+			trees.Of(from).Delete(old)
 		}
 	}
 	if d == nil {
 		trees.Of(w.dependencies).Delete(old)
-		trees.Of(w.queued).Delete(edge{on: old.Key})
 		return
 	}
-	w.bytes += d.size()
-	w.copies += d.copies()
+
+	w.countDependency(d, 1)
 	trees.Of(w.dependencies).Set(d)
-	if d.indexed() {
-		trees.Of(w.byID).Set(d)
+	if index != nil {
+		trees.Of(index).Set(d)
 	}
+}
+
+// countDependency adds a dependency to the totals, or with n = -1 removes it.
+func (w *Graph) countDependency(d *Dependency, n int) {
+	w.bytes += int64(n) * d.size()
+	w.copies += int64(n) * d.copies()
+	w.stopping += n * one(d.State == Stopping)
 }
 
 // SetState sets the state of the dependencies on a job that has no entry.

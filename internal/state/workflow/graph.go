@@ -3,8 +3,10 @@ package workflow
 import (
 	"cmp"
 	"iter"
+	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -17,9 +19,12 @@ const (
 	edgeOverhead       = 100
 	dependencyOverhead = 240
 	recordOverhead     = 160
+	stepOverhead       = 80
+	afterOverhead      = 16
+	flowOverhead       = 260
 )
 
-// Graph holds the waiting jobs of a stream. It is not safe for concurrent use; see Clone. The methods
+// Graph holds the waiting jobs and the workflows of a stream. It is not safe for concurrent use; see Clone. The methods
 // that only read accept nil.
 type Graph struct {
 	jobs      trees.Map[*Job]
@@ -33,10 +38,23 @@ type Graph struct {
 	queued       *trees.Tree[edge] // for each changed dependency, the edge at which Propagate continues
 	review       idRange
 
-	groups  trees.Map[GroupStats]
-	records records
-	bytes   int64 // without the records
-	copies  int64 // see Copies
+	flows        trees.Map[*Flow]
+	phases       *trees.Tree[phased]
+	sweeps       trees.Map[struct{}] // the IDs of the workflows that are being swept
+	steps        *trees.Tree[member]
+	spared       *trees.Tree[member]      // with the hashes of the spared steps as names
+	finalSteps   *trees.Tree[*Dependency] // the steps with an entry that byID lacks, in the same order
+	changedFlows []string                 // see TakeChangedFlows
+
+	groups   trees.Map[GroupStats]
+	ended    trees.Map[EndedStats] // by group
+	records  records
+	bytes    int64 // without the records
+	copies   int64 // see Copies
+	stopping int   // the dependencies in that state
+
+	now    int64 // see SetTime
+	offset int64 // it is added to the stored times, so that Shift need not visit them
 }
 
 // GroupStats summarizes the jobs that wait for the outcomes in one consumer group.
@@ -56,9 +74,14 @@ type Host interface {
 
 // New returns an empty graph.
 func New() *Graph {
+	byID := func(a, b *Dependency) bool { return cmp.Or(a.ID.Compare(b.ID), a.Key.compare(b.Key)) < 0 }
 	return &Graph{
+		phases:       trees.New(phased.less),
+		steps:        trees.New(member.less),
+		spared:       trees.New(member.less),
+		finalSteps:   trees.New(byID),
 		dependencies: trees.New(func(a, b *Dependency) bool { return a.Key.compare(b.Key) < 0 }),
-		byID:         trees.New(func(a, b *Dependency) bool { return cmp.Or(a.ID.Compare(b.ID), a.Key.compare(b.Key)) < 0 }),
+		byID:         trees.New(byID),
 		edges:        trees.New(func(a, b edge) bool { return cmp.Or(a.on.compare(b.on), strings.Compare(a.job, b.job)) < 0 }),
 		blockers:     trees.New(func(a, b blocker) bool { return a.job < b.job || a.job == b.job && a.name < b.name }),
 		queued:       trees.New(func(a, b edge) bool { return a.on.compare(b.on) < 0 }),
@@ -76,8 +99,28 @@ func (w *Graph) Clone() *Graph {
 	c.jobs, c.ready, c.groups = *trees.CopyMap(&w.jobs), *trees.CopyIntMap(&w.ready), *trees.CopyMap(&w.groups)
 	c.dependencies, c.byID = trees.Copy(w.dependencies), trees.Copy(w.byID)
 	c.edges, c.blockers, c.queued = trees.Copy(w.edges), trees.Copy(w.blockers), trees.Copy(w.queued)
-	c.records = w.records.clone()
+	c.flows, c.sweeps, c.ended = *trees.CopyMap(&w.flows), *trees.CopyMap(&w.sweeps), *trees.CopyMap(&w.ended)
+	c.phases, c.finalSteps = trees.Copy(w.phases), trees.Copy(w.finalSteps)
+	c.steps, c.spared = trees.Copy(w.steps), trees.Copy(w.spared)
+	c.records, c.changedFlows = w.records.clone(), slices.Clone(w.changedFlows)
 	return &c
+}
+
+// SetTime sets the time of the following changes of steps, in Unix ms.
+func (w *Graph) SetTime(now int64) { w.now = now }
+
+// clock returns the current time as the graph stores it.
+func (w *Graph) clock() int64 { return w.now - w.offset }
+
+// Shift adds ms to all stored times.
+func (w *Graph) Shift(ms int64) { w.offset += ms }
+
+// Level returns the lowest feature level whose release can read the graph.
+func (w *Graph) Level() uint32 {
+	if w.HasFlows() || w.stopping > 0 {
+		return feature.WholeWorkflows
+	}
+	return feature.Workflows
 }
 
 // Len returns the number of waiting jobs.
@@ -88,8 +131,10 @@ func (w *Graph) Len() int {
 	return trees.OfMap(&w.jobs).Len()
 }
 
-// Empty reports whether the graph has neither jobs nor records.
-func (w *Graph) Empty() bool { return w == nil || w.Len() == 0 && w.records.bytes == 0 }
+// Empty reports whether the graph has no job, record or workflow.
+func (w *Graph) Empty() bool {
+	return w == nil || (w.Len() == 0 && w.records.bytes == 0 && !w.HasFlows())
+}
 
 // Bytes returns the memory that the graph uses.
 func (w *Graph) Bytes() int64 {
@@ -101,6 +146,17 @@ func (w *Graph) Bytes() int64 {
 
 // Copies returns how many bytes the release of all jobs would add, because several of them get the same result.
 func (w *Graph) Copies() int64 { return w.copies }
+
+// WaitingBytes is like Bytes, without the workflows that have ended.
+func (w *Graph) WaitingBytes() int64 {
+	bytes := w.Bytes()
+	if w != nil {
+		for _, ended := range trees.OfMap(&w.ended).Values() {
+			bytes -= ended.Bytes
+		}
+	}
+	return bytes
+}
 
 // Groups yields the groups that jobs name, in byte order.
 func (w *Graph) Groups() iter.Seq2[string, GroupStats] {

@@ -17,7 +17,8 @@ type Job struct {
 
 	order        uint64
 	forced       bool
-	open, failed int // its edges that have seen these outcomes
+	held         bool // it waits until the cancelled steps of its workflow have stopped
+	open, failed int  // its edges that have seen these outcomes
 }
 
 // Remaining returns the number of dependencies that have not succeeded.
@@ -28,7 +29,7 @@ func (j *Job) Blocked() bool { return j.failed > 0 && !j.runsAnyway() }
 
 func (j *Job) runsAnyway() bool { return j.Always || j.forced }
 
-func (j *Job) isReady() bool { return j.forced || j.open == 0 && !j.Blocked() }
+func (j *Job) isReady() bool { return !j.held && (j.forced || (j.open == 0 && !j.Blocked())) }
 
 func (j *Job) size() int64 {
 	n := jobOverhead + len(j.Name) + len(j.Group)
@@ -55,7 +56,12 @@ const (
 	failure
 )
 
-func outcomeOf(s State) outcome { return outcome(min(s, State(failure))) }
+func outcomeOf(s State) outcome {
+	if s == Stopping {
+		return undecided
+	}
+	return outcome(min(s, State(failure)))
+}
 
 type edge struct {
 	on   Key
@@ -83,6 +89,13 @@ func (w *Graph) Jobs(from string) iter.Seq[*Job] {
 	}
 }
 
+// WaitingNames is like Jobs, for their names.
+func (w *Graph) WaitingNames(from string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		w.Jobs(from)(func(j *Job) bool { return yield(j.Name) })
+	}
+}
+
 // InOrder returns the waiting jobs in the order in which they were added, so each follows its dependencies.
 func (w *Graph) InOrder() []*Job {
 	return slices.SortedFunc(w.Jobs(""), func(a, b *Job) int { return cmp.Compare(a.order, b.order) })
@@ -98,14 +111,20 @@ func (w *Graph) BlockedBy(j *Job) (name string, blocked bool) {
 }
 
 // Add adds a job, whose name must be neither waiting nor awaited. It sets Job.After to the names of after,
-// which must be distinct and have the job's group. A dependency that exists keeps its state.
+// which must be distinct and have the job's group. A dependency that exists keeps its state, and
+// its result if it was awaited.
 func (w *Graph) Add(j Job, after []Dependency, h Host) {
 	j.order, j.open, j.After = w.nextOrder, len(after), make([]string, len(after))
 	w.nextOrder++
 	for i, d := range after {
 		old := w.Dependency(d.Key)
-		d.edges = 0
-		if old != nil {
+		switch given := d; {
+		case old == nil:
+			d.edges = 0
+		case old.edges == 0:
+			d = *old
+			d.Result, d.Dropped = given.Result, given.Dropped
+		default:
 			d = *old
 		}
 		d.edges++
@@ -159,12 +178,9 @@ func (w *Graph) remove(j *Job, h Host) (after []*Dependency) {
 		if e, _ := trees.Of(w.edges).Delete(edge{on: d.Key, job: j.Name}); e.seen == failure {
 			trees.Of(w.blockers).Delete(blocker{j.Name, name})
 		}
-		var rest *Dependency
-		if d.edges > 1 {
-			rest = new(*d)
-			rest.edges--
-		}
-		w.replaceDependency(d, rest)
+		rest := *d
+		rest.edges--
+		w.replaceDependency(d, rest.trimmed())
 	}
 	trees.OfMap(&w.jobs).Delete(j.Name)
 	trees.OfIntMap(&w.ready).Delete(j.order)
@@ -201,7 +217,15 @@ func (w *Graph) Cancel(name string, h Host) bool {
 }
 
 // HasReady reports whether Release has work.
-func (w *Graph) HasReady() bool { return w != nil && trees.OfIntMap(&w.ready).Len() > 0 }
+func (w *Graph) HasReady() bool { return w.NumReady() > 0 }
+
+// NumReady returns the number of jobs that are ready.
+func (w *Graph) NumReady() int {
+	if w == nil {
+		return 0
+	}
+	return trees.OfIntMap(&w.ready).Len()
+}
 
 // NextReady returns the oldest job that is ready. There must be one.
 func (w *Graph) NextReady() *Job {
@@ -210,14 +234,15 @@ func (w *Graph) NextReady() *Job {
 }
 
 // Release removes the job of NextReady, and returns it with its dependencies. The caller adds its entry,
-// and calls Bind. The job is nil if a queued change has ended its readiness. cost counts the visited edges.
+// and calls Bind. The job is nil if a queued change has ended its readiness, or its workflow is cancelled.
+// cost counts the visited edges.
 func (w *Graph) Release(h Host) (j *Job, after []*Dependency, cost int) {
 	j = w.NextReady()
 	cost = len(j.After)
 	if j.failed > 0 { // only failures can be outdated
 		j = w.refresh(j, h)
 	}
-	if j == nil || !j.isReady() {
+	if j == nil || !j.isReady() || w.withholds(j, h) {
 		return nil, nil, cost
 	}
 	return j, w.remove(j, h), cost

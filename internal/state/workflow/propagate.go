@@ -13,7 +13,7 @@ const fewEdges = 4
 func (w *Graph) Succeed(d Dependency, h Host) {
 	d.State = Done
 	w.Update(d)
-	if w.Dependency(d.Key).edges <= fewEdges {
+	if n := w.Dependency(d.Key).edges; n > 0 && n <= fewEdges {
 		for more := true; more; {
 			_, more = w.advance(d.Key, h)
 		}

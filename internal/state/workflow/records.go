@@ -1,16 +1,19 @@
 package workflow
 
-import "github.com/millrace-io/millrace/internal/state/trees"
+import (
+	"github.com/millrace-io/millrace/internal/state/trees"
+	"iter"
+)
 
 // A job that is cancelled before it has an entry has no record in a group. Its record here keeps the name
-// taken, so that adding a workflow again does not revive it.
+// taken, so that adding it again does not revive it. A step needs no such record.
 
 // maxRecordBytes limits the records of a stream. It is part of the replicated behavior.
 const maxRecordBytes = 64 << 20
 
 type record struct {
 	name      string
-	at, until int64 // in Unix ms, less records.offset
+	at, until int64 // in Unix ms, less Graph.offset
 }
 
 func (r record) size() int64 { return int64(recordOverhead + len(r.name)) }
@@ -18,7 +21,6 @@ func (r record) size() int64 { return int64(recordOverhead + len(r.name)) }
 type records struct {
 	byName trees.Map[record]
 	byEnd  *trees.Tree[record]
-	offset int64 // so that Shift need not visit the records
 	bytes  int64
 }
 
@@ -27,7 +29,7 @@ func newRecords() records {
 }
 
 func (rs *records) clone() records {
-	return records{*trees.CopyMap(&rs.byName), trees.Copy(rs.byEnd), rs.offset, rs.bytes}
+	return records{*trees.CopyMap(&rs.byName), trees.Copy(rs.byEnd), rs.bytes}
 }
 
 func (rs *records) add(r record) {
@@ -38,13 +40,17 @@ func (rs *records) add(r record) {
 
 // Record records that a job was cancelled. At the limit, it drops the records that end first.
 func (w *Graph) Record(name, group string, h Host) {
+	h.Changed(name)
+	if w.Step(name) != nil {
+		return
+	}
+
 	w.Forget(name)
 	now, until := h.Cancellation(group)
-	w.records.add(record{name, now - w.records.offset, until - w.records.offset})
+	w.records.add(record{name, now - w.offset, until - w.offset})
 	for w.records.bytes > maxRecordBytes {
 		w.forgetFirst()
 	}
-	h.Changed(name)
 }
 
 // CancelledAt returns when a job was cancelled, if its record has not expired.
@@ -53,7 +59,16 @@ func (w *Graph) CancelledAt(name string, now int64) (at int64, ok bool) {
 		return 0, false
 	}
 	r, ok := trees.OfMap(&w.records.byName).Get(name)
-	return r.at + w.records.offset, ok && now < r.until+w.records.offset
+	return r.at + w.offset, ok && now < r.until+w.offset
+}
+
+// CancelledNames yields the names that have a record, in byte order from a name.
+func (w *Graph) CancelledNames(from string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if w != nil {
+			trees.OfMap(&w.records.byName).Ascend(from, func(name string, _ record) bool { return yield(name) })
+		}
+	}
 }
 
 // Forget removes the record of a name, if there is one.
@@ -75,7 +90,7 @@ func (w *Graph) NextExpiry() int64 {
 		return 0
 	}
 	first, _ := trees.Of(w.records.byEnd).Min()
-	return max(first.until+w.records.offset, 1)
+	return max(first.until+w.offset, 1)
 }
 
 // Expire drops at most limit records that have ended, and returns their number.
@@ -85,6 +100,3 @@ func (w *Graph) Expire(now int64, limit int) (dropped int) {
 	}
 	return dropped
 }
-
-// Shift adds ms to the times of the records.
-func (w *Graph) Shift(ms int64) { w.records.offset += ms }

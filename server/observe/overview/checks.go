@@ -86,6 +86,19 @@ var checks = []check{
 			"The write-ahead log keeps growing, and a restart will take longer. See the node's log for the cause.")
 	})},
 	{"indexing-waits", warning, (*Report).checkWaitingIndexes},
+	{"release-waits", warning, eachStreamWarning(func(_ *Report, w *stats.GroupWarning) Finding {
+		return when(w.ReleaseAwaitsMemory, "releases the steps of its workflows only as fast as workers take them, because memory is nearly full",
+			"Each step gets a copy of a large result. Start more workers, or raise maxmemory.")
+	})},
+	{"history-large", warning, eachStreamWarning(func(r *Report, w *stats.GroupWarning) Finding {
+		return when(r.isLargePart(w.HistoryBytes), "has a history of "+display.Bytes(w.HistoryBytes)+", and memory is nearly full",
+			"Use XQ.ALTER to lower its HISTORYBYTES, which drops the oldest results and records, or raise maxmemory. Trimming the stream does not free them.")
+	})},
+	{"workflows-large", warning, eachStreamWarning(func(r *Report, w *stats.GroupWarning) Finding {
+		return when(r.isLargePart(w.WorkflowBytes),
+			"uses "+display.Bytes(w.WorkflowBytes)+" for unfinished workflows and the results that their steps wait for, and memory is nearly full",
+			"Let the workflows finish, cancel those that millrace workflow list shows as blocked, or raise maxmemory. Trimming the stream does not free them.")
+	})},
 	{"memory-low", warning, eachNode(func(r *Report, n *Node) Finding {
 		return when(n.MemoryLow && n.Writes.State != WritesNoMemory,
 			"is using "+display.Bytes(n.Memory)+" of its "+display.Bytes(n.MaxMemory)+" memory limit",
@@ -227,6 +240,23 @@ func eachGroupWarning(test func(*stats.GroupWarning) Finding) func(*Report) {
 				f.About, f.Database, f.Stream, f.Group = groupName(w.Stream, w.Group), w.Database, w.Stream, w.Group
 				r.add(f)
 			}
+		}
+	}
+}
+
+// eachStreamWarning is like eachGroupWarning for a warning that may have no group.
+func eachStreamWarning(test func(*Report, *stats.GroupWarning) Finding) func(*Report) {
+	return func(r *Report) {
+		for _, w := range r.GroupWarnings {
+			f := test(r, &w)
+			if f.Says == "" {
+				continue
+			}
+			f.About, f.Database, f.Stream, f.Group = w.Stream.Short(), w.Database, w.Stream, w.Group
+			if w.Group != "" {
+				f.About = groupName(w.Stream, w.Group)
+			}
+			r.add(f)
 		}
 	}
 }

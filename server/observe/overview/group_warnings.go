@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/stats"
 )
 
 func (r *Report) checkZeroLimits() {
@@ -100,10 +99,25 @@ func (r *Report) checkWaitingIndexes() {
 	}
 }
 
-// memoryRemedy does not advise trimming if an index has used the memory: that would delete keys or jobs.
+// largePart is the fraction of maxmemory from which a history or a stream's workflows get a warning.
+const largePart = 20
+
+func (r *Report) isLargePart(bytes int64) bool {
+	return slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.MaxMemory > 0 && bytes >= n.MaxMemory/largePart })
+}
+
+// memoryRemedy does not advise trimming if an index has used the memory, because that would delete keys
+// or jobs, or if trimming would not free the memory.
 func (r *Report) memoryRemedy() string {
-	if slices.ContainsFunc(r.GroupWarnings, func(w stats.GroupWarning) bool { return w.AwaitsMemory }) {
-		return "Raise maxmemory."
+	for _, w := range r.GroupWarnings {
+		switch {
+		case w.AwaitsMemory:
+			return "Raise maxmemory."
+		case r.isLargePart(w.HistoryBytes):
+			return "Raise maxmemory, or lower the HISTORYBYTES of " + groupName(w.Stream, w.Group) + "."
+		case r.isLargePart(w.WorkflowBytes):
+			return "Raise maxmemory, or end the workflows of " + w.Stream.Short() + "."
+		}
 	}
 	return "Trim streams or raise maxmemory."
 }

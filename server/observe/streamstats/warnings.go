@@ -62,9 +62,11 @@ func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.Group
 		report("", stats.GroupWarning{ZeroLimits: strings.Join(commands.ZeroLimits(s.Retention()), " ")})
 	}
 	report("", stats.GroupWarning{
-		RetentionBlockedBy: retentionBlockedBy(s),
-		StalledAgeLimits:   strings.Join(stalledAgeLimits(s), " "),
-		AwaitsMemory:       commands.IndexAwaitsMemory(s, maxBacklog),
+		RetentionBlockedBy:  retentionBlockedBy(s),
+		StalledAgeLimits:    strings.Join(stalledAgeLimits(s), " "),
+		AwaitsMemory:        commands.IndexAwaitsMemory(s, maxBacklog),
+		ReleaseAwaitsMemory: s.ReleaseAwaitsMemory(maxBacklog, z.view.Level()),
+		WorkflowBytes:       ifNoteworthy(s.Workflows().WaitingBytes(), maxBacklog),
 	})
 	if option, group := fullBy(s); option != "" {
 		report(group, stats.GroupWarning{FullBy: option})
@@ -77,6 +79,7 @@ func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.Group
 			ReordersKey:  reorderedKey(s, g.Policy()),
 			UnservedType: unservedType(g, now, unservedWarning),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
+			HistoryBytes: ifNoteworthy(g.History().Bytes+s.Workflows().Ended(name).Bytes, maxBacklog),
 		}
 		if recent := g.Tally().Missed.Recent; recent > 0 && missing < maxMissingGroups {
 			w.Missed = recent
@@ -106,6 +109,17 @@ func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.Group
 		}
 		report("", stats.GroupWarning{TrimsKeys: firstLimit(s.Retention())})
 	}
+}
+
+// minNoteworthyBytes is the memory from which a history or a stream's workflows may be the reason for its scarcity.
+const minNoteworthyBytes = 1 << 20
+
+// ifNoteworthy returns 0 unless memory is scarce, and bytes is large.
+func ifNoteworthy(bytes int64, maxBacklog int) int64 {
+	if maxBacklog == 0 || bytes < minNoteworthyBytes {
+		return 0
+	}
+	return bytes
 }
 
 // How long the runnable jobs of a type must have had no delivery, in ms.

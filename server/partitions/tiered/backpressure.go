@@ -64,6 +64,14 @@ func (p *Packer) congested() bool {
 	return p.reclaims() && (p.aboveMaxMemory() || p.farBehind.Load())
 }
 
+// IsBehind is like congested for entries that the server adds itself. They can arrive faster than Run
+// notices, so the caller passes the current size of its partition's entries in memory.
+func (p *Packer) IsBehind(recent int64) bool {
+	budget := p.budget.Load()
+	canPack := budget > 0 && p.store.queue.failed.Load() == nil
+	return p.congested() || (canPack && recent+p.store.Unwritten() > budget+TailBytes)
+}
+
 // awaitMemory blocks while writes must wait, for at most the given time. It reports whether a write may use memory then.
 func (p *Packer) awaitMemory(limit time.Duration) bool {
 	for until := time.Now().Add(limit); p.congested() && time.Now().Before(until); {
