@@ -22,7 +22,7 @@ linsert lmove lmovem lpush lpushx lrem lset ltrim mset msetex msetnx persist pex
 sadd sdiffstore setex setnx setrange sinterstore smove sort srem sunionstore unlink xack xackdel xadd xcfgset xdel xdelex xgroup|create
 xgroup|createconsumer xgroup|delconsumer xgroup|destroy xgroup|setid xidmprecord xnack xq.abort xq.ack xq.alter xq.append xq.cancel xq.nack xq.pause xq.redrive xq.restore
 xq.resume xq.retry xq.schedule xq.set xq.topic xq.touch
-xsetid xtrim zdiffstore zinterstore zmove zmovemember zrangestore zrem zremrangebylex zremrangebyrank zremrangebyscore zunionstore`
+xq.workflow|cancel xq.workflow|forget xsetid xtrim zdiffstore zinterstore zmove zmovemember zrangestore zrem zremrangebylex zremrangebyrank zremrangebyscore zunionstore`
 
 // logged lists the commands whose callers are recorded in the server log, because they change the node or the cluster.
 const logged = `

@@ -242,7 +242,7 @@ func TestAReleaseOfCopiesWaitsForTieredStorage(t *testing.T) {
 	m := copyingFlow(t)
 	behind := true
 	m.machine.WatchPacking(func(int64) bool { return behind })
-	m.expect(t, "PASS 0\nXLEN jobs => 17\nPASS 500\nXLEN jobs => 17\nPASS 500\nXLEN jobs => 33")
+	m.expect(t, "PASS 0\nXLEN jobs => 33\nPASS 500\nXLEN jobs => 33\nPASS 500\nXLEN jobs => 49")
 
 	behind = false
 	m.expect(t, "PASS 0\nXLEN jobs => 401")

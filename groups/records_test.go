@@ -79,14 +79,14 @@ func TestHistoryMatchesAList(t *testing.T) {
 					g.Finish(j.id, now, j.result)
 					model = append(slices.DeleteFunc(model, func(old finishedJob) bool { return old.id == j.id }), j)
 				}
-				g.LimitRecords(1)
+				g.LimitRecords(groups.RecordLimits{Shards: 1})
 			},
 			"configure and wait": func(t *rapid.T) {
 				policy.History = rapid.SampledFrom([]int64{5000, 50_000, 0}).Draw(t, "history")
 				policy.HistoryBytes = rapid.Int64Range(1024, 20_000).Draw(t, "bytes")
 				g.SetPolicy(policy)
 				now += rapid.Int64Range(0, 3000).Draw(t, "ms")
-				g.ExpireRecords(now, 1, 1000)
+				g.ExpireRecords(now, groups.RecordLimits{Shards: 1}, 1000)
 			},
 			"set the clock": func(t *rapid.T) {
 				by := rapid.Int64Range(-1e6, 1e6).Draw(t, "by")

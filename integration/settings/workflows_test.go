@@ -60,6 +60,7 @@ type flowJob struct {
 	id                             string // empty if retention has deleted the entry at once
 	outcome                        string // the field that its dependents get, once it is done
 	rerun                          bool   // it was finished again after its success
+	isResultFromHistory            bool   // which may have dropped it
 	orphaned                       bool   // its group was deleted
 }
 
@@ -74,7 +75,7 @@ type flows struct {
 }
 
 var (
-	unknownName  = regexp.MustCompile(`unknown dependency '(\w+)'`)
+	unknownName  = regexp.MustCompile(`unknown dependency '([^']+)'`)
 	firstID      = regexp.MustCompile(`"(\d+-\d+)"`)
 	pendingOwner = regexp.MustCompile(`"[-\d]+", "(\w+)"`)
 )
@@ -144,12 +145,16 @@ func (f *flows) createGroup() {
 
 func (f *flows) add() {
 	j := &flowJob{name: fmt.Sprint("j", len(f.jobs)), always: f.rng.IntN(4) == 0}
+	if f.rng.IntN(3) > 0 {
+		j.name = fmt.Sprintf("w%d/t/%d", len(f.jobs)/8, len(f.jobs))
+	}
 	var names []string
 	for range f.rng.IntN(4) {
 		if d := f.pick(f.isPredictable); d != nil {
 			names = append(names, d.name)
 			if !slices.Contains(j.after, d) {
 				j.after = append(j.after, d)
+				d.isResultFromHistory = d.isResultFromHistory || (d.done && !f.isAwaited(d))
 			}
 		}
 	}
@@ -160,7 +165,7 @@ func (f *flows) add() {
 	if f.rng.IntN(8) == 0 {
 		j.after, j.due, trigger = nil, f.now+300, "IN 300"
 	}
-	reply := f.try("XQ.SCHEDULE jobs %s %s * %s %s %s %s name %[1]s", j.name, trigger, keyField, oneOf(f.rng, keys...), otherField, oneOf(f.rng, "1", "1", "2"))
+	reply := f.try("XQ.SCHEDULE jobs %s %s * %s %s %s %s type t name %[1]s", j.name, trigger, keyField, oneOf(f.rng, keys...), otherField, oneOf(f.rng, "1", "1", "2"))
 	switch unknown := capture(unknownName, reply); {
 	case reply == "1":
 		f.jobs = append(f.jobs, j)
@@ -291,7 +296,7 @@ func (f *flows) entriesAdded() int { return int(f.stream().EntriesAdded()) }
 // hasFailed reports whether a dependency cannot succeed without an operator.
 func (f *flows) hasFailed(d *flowJob) bool {
 	switch {
-	case d.done:
+	case d.done, f.isStopping(d):
 		return false
 	case d.cancelled, d.orphaned, d.added && d.id == "":
 		return true
@@ -307,6 +312,11 @@ func (f *flows) hasFailed(d *flowJob) bool {
 		return false // a filter has yet to skip it
 	}
 	return !slices.Contains([]string{"scheduled", "waiting", "running", "retrying"}, state)
+}
+
+// isStopping reports whether a cancelled job is still pending.
+func (f *flows) isStopping(d *flowJob) bool {
+	return d.cancelled && d.id != "" && capture(pendingOwner, f.query("XPENDING jobs g "+d.id+" "+d.id+" 1")) != ""
 }
 
 func (f *flows) isBlocked(j *flowJob) bool {
@@ -348,7 +358,7 @@ func (f *flows) checkWaiting(j *flowJob) (blocked bool) {
 	got := f.status("NAME " + j.name)
 	waits := field(got, "state") == "scheduled" && field(got, "id") == ""
 	switch {
-	case !j.always && !j.forced && slices.ContainsFunc(j.after, func(d *flowJob) bool { return d.cancelled && !d.done }):
+	case !j.always && !j.forced && slices.ContainsFunc(j.after, func(d *flowJob) bool { return d.cancelled && !d.done && !f.isStopping(d) }):
 		j.cancelled = true
 		if state := field(got, "state"); state != "cancelled" && state != "unknown" { // the history may be short
 			f.fail("%s must be cancelled: %s", j.name, got)
@@ -378,7 +388,8 @@ func (f *flows) checkReleased(j *flowJob) {
 		if !d.done {
 			want = `"failed:` + d.name + `"`
 		}
-		if !strings.Contains(entry, want) {
+		isDropped := d.isResultFromHistory && strings.Contains(entry, `"dropped:`+d.name+`"`)
+		if !strings.Contains(entry, want) && !isDropped {
 			f.fail("%s lacks %s: %s", j.name, want, entry)
 		}
 	}

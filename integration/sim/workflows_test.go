@@ -43,6 +43,10 @@ type workflows struct {
 	found []error
 }
 
+func flowID(step int) string { return fmt.Sprint("w", step/jobsInFlow) }
+
+func stepName(number int) string { return fmt.Sprint(flowID(number), "/t/", number) }
+
 func (f *workflows) create() error {
 	_, err := f.w.ask(0, "XGROUP", "CREATE", flowKey, "g", "0", "MKSTREAM")
 	if err == nil {
@@ -109,14 +113,14 @@ func (f *workflows) add(rng *rand.Rand, stop chan struct{}) {
 	f.mu.Lock()
 	for range jobsInFlow {
 		number := len(f.after)
-		name, after := fmt.Sprint("j", number), []string(nil)
+		name, after := stepName(number), []string(nil)
 		for earlier := max(number-2*jobsInFlow, 0); earlier < number; earlier++ {
 			if rng.IntN(jobsInFlow) == 0 {
-				after = append(after, fmt.Sprint("j", earlier))
+				after = append(after, stepName(earlier))
 			}
 		}
 		f.after[name] = after
-		commands = append(commands, slices.Concat([]string{"XQ.SCHEDULE", flowKey, name, "AFTER", "g", fmt.Sprint(len(after))}, after, []string{"*", "name", name}))
+		commands = append(commands, slices.Concat([]string{"XQ.SCHEDULE", flowKey, name, "AFTER", "g", fmt.Sprint(len(after))}, after, []string{"*", "name", name, "type", "t"}))
 	}
 	f.mu.Unlock()
 	for f.send(rng, append(commands, []string{"EXEC"})...) == nil && !isClosed(stop) {
@@ -150,8 +154,8 @@ func (f *workflows) checkBackup(rng *rand.Rand) {
 func checkWhole(s *keyspace.StreamValue) error {
 	total := int(s.EntriesAdded()) + s.Workflows().Len()
 	for i := range (total + jobsInFlow - 1) / jobsInFlow * jobsInFlow {
-		name := fmt.Sprint("j", i)
-		if _, added := s.Group([]byte("g")).NamedJob(name); added == (s.Workflows().Job(name) != nil) {
+		name := stepName(i)
+		if step := s.Workflows().Step(name); step == nil || step.ID.IsZero() != (s.Workflows().Job(name) != nil) {
 			return fmt.Errorf("a backup with %d jobs has %s twice, or lacks it", total, name)
 		}
 	}
@@ -163,12 +167,17 @@ func (f *workflows) checkFinished() error {
 	if err != nil || f.found == nil || len(f.after) < 10*jobsInFlow || len(listOf(reply)) != len(f.after) {
 		return fmt.Errorf("%d jobs gave %d entries and %d checks of backups: %v", len(f.after), len(listOf(reply)), len(f.found), err)
 	}
+	for first := 0; first < len(f.after); first += jobsInFlow {
+		if info, err := f.w.ask(0, "XQ.WORKFLOW", "INFO", flowKey, flowID(first)); !strings.Contains(fmt.Sprint(info), "state done") {
+			return errors.Join(err, fmt.Errorf("workflow %s is not done: %v", flowID(first), info))
+		}
+	}
 	for _, entry := range listOf(reply) {
 		fields := listOf(listOf(entry)[1])
 		name := fmt.Sprint(fields[1])
 		after, isFirst := f.after[name]
 		delete(f.after, name)
-		want := "[name " + name
+		want := "[name " + name + " type t"
 		for _, on := range after {
 			want += fmt.Sprintf(" after:%s of-%[1]s", on)
 		}

@@ -1,8 +1,11 @@
 package keyspace_test
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/workflow"
 	"github.com/millrace-io/millrace/streams"
@@ -43,4 +46,43 @@ func goldenWorkflows() *keyspace.State {
 
 func TestGoldenDumpWithWorkflows(t *testing.T) {
 	compareDump(t, "testdata/dump-workflows.golden", goldenWorkflows(), 9)
+}
+
+// goldenSteps has a workflow in each phase, a held job, and a history that has dropped a result.
+func goldenSteps() *keyspace.State {
+	st := keyspace.New(1)
+	st.SetEntry(feature.WholeWorkflows, 1000)
+	s := st.DB(0).PutStream(b("jobs"))
+	g := groups.New(streams.MinID, 0)
+	g.SetPolicy(groups.Policy{AckWait: 1000, History: 9000, HistoryBytes: 1024})
+	s.CreateGroup(b("h"), g)
+	for ms := range uint64(2) {
+		g.Put(groups.Pending{ID: streams.ID{Ms: ms + 1}})
+		g.Finish(streams.ID{Ms: ms + 1}, 1000, b(strings.Repeat("r", 400)))
+	}
+
+	w := s.WorkflowsForWrite()
+	track := func(name string, ms uint64, state workflow.State) {
+		d := workflow.Dependency{Key: workflow.Key{Name: name, Group: "g"}, ID: streams.ID{Ms: ms}, State: state}
+		w.Track(d, workflow.Step{After: []string{"earlier"}, DeadID: streams.ID{Ms: 9}})
+	}
+	track("done/a/0", 1, workflow.Done)
+	track("forgotten/a/0", 2, workflow.Done)
+	track("blocked/a/0", 3, workflow.Dead)
+	track("cancelled/a/0", 4, workflow.Dead)
+	track("cancelled/a/1", 5, workflow.Stopping)
+	cleanup := workflow.Job{Name: "cancelled/z/0", Group: "g", Always: true, Fields: [][]byte{b("type"), b("z")}}
+	w.TrackJob(&cleanup)
+	w.Add(cleanup, nil, fixedHost{})
+
+	w.ForgetFlow("forgotten", 0)
+	w.CancelFlow("cancelled")
+	w.Release(fixedHost{})
+	w.Sweep(1, fixedHost{}, nil)
+	st.End(0)
+	return st
+}
+
+func TestGoldenDumpWithSteps(t *testing.T) {
+	compareDump(t, "testdata/dump-steps.golden", goldenSteps(), 10)
 }

@@ -105,7 +105,7 @@ func (w *Graph) sweepStep(d Dependency, h Host, abort func(Dependency)) (cost in
 // withholds cancels or holds a ready job if its workflow is cancelled, and reports whether it has.
 func (w *Graph) withholds(j *Job, h Host) bool {
 	f := w.flow(workflowOf(j.Name))
-	if f == nil || !f.cancelled {
+	if f == nil || !f.cancelled || f.forgetting {
 		return false
 	}
 

@@ -53,6 +53,10 @@ func step(w *Graph) bool {
 		if j, _, _ := w.Release(fixedHost{}); j != nil {
 			w.Bind(j.Name, streams.ID{Ms: 2, Seq: j.order})
 		}
+	case w.HasSweep():
+		w.Sweep(1, fixedHost{}, func(Dependency) {})
+	case w.HasForgetting():
+		w.ContinueForgetting(1)
 	default:
 		return false
 	}
@@ -83,6 +87,13 @@ func TestAGraphContinuesAlikeFromItsSnapshotAndLeavesItsCloneAlone(t *testing.T)
 func TestAnAlteredGraphIsRejectedOrWorks(t *testing.T) {
 	w := chain(4)
 	w.Cancel("3", fixedHost{})
+	for _, j := range []Job{{Name: "w/a/0"}, {Name: "w/z/0", Always: true}} {
+		j.Group, j.Fields = "g", [][]byte{{'f'}, {'v'}}
+		w.TrackJob(&j)
+		w.Add(j, nil, fixedHost{})
+	}
+	w.Track(Dependency{Key: Key{"v/a/0", "g"}, State: Done}, Step{})
+	w.CancelFlow("w")
 	blocks, rejected := blocksOf(w), 0
 	for _, b := range blocks {
 		for i, was := range b {

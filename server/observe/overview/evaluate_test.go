@@ -231,6 +231,17 @@ func TestFindings(t *testing.T) {
 		{"compaction-unordered", "s / g is a work queue on a compacted stream, but is not ordered by sku", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", ReordersKey: "sku"}}
 		}, none},
+		{"release-waits", "s releases the steps of its workflows only as fast as workers take them", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", ReleaseAwaitsMemory: true}}
+		}, none},
+		{"history-large", "s / g has a history of", func(r shop) {
+			r.Nodes[0].MaxMemory = 1 << 30
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", HistoryBytes: 64 << 20}, {Stream: "t", Group: "g", HistoryBytes: 2 << 20}}
+		}, none},
+		{"workflows-large", "s uses", func(r shop) {
+			r.Nodes[0].MaxMemory = 1 << 30
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", WorkflowBytes: 126 << 20}}
+		}, none},
 		{"indexing-waits", "s waits for memory to finish indexing for COMPACTBY", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", AwaitsMemory: true}}
 		}, none},
