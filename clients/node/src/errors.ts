@@ -1,5 +1,6 @@
 import { inspect, types } from 'node:util'
 import { checkDuration } from './options.js'
+import { ErrorReply } from './resp.js'
 
 /** The longest ACKWAIT, and the longest DELAY of XQ.NACK: 30 days. */
 export const MAX_DELAY = 2_592_000_000
@@ -111,6 +112,13 @@ export function isUnsupported(error: unknown): boolean {
 /** Throws the error, unless it means that the stream or the group does not exist. */
 export function ignoreMissing(error: unknown): undefined {
   if (codeOf(error) !== 'NOGROUP' && textOf(error) !== 'ERR no such key') {
+    throw error
+  }
+}
+
+/** Throws the error, unless it is a reply that a retry would get again, such as NOPERM. */
+export function ignoreRejection(error: unknown): undefined {
+  if (!(error instanceof ErrorReply) || isOutage(error)) {
     throw error
   }
 }

@@ -1,9 +1,9 @@
 import type { Caller } from './caller.js'
-import { ignoreMissing, isOutage, textOf, TimeoutError } from './errors.js'
-import { ErrorReply, field } from './resp.js'
-import { SORTS } from './settings.js'
-import { parseSettings } from './status.js'
-import { now, within } from './time.js'
+import { ignoreMissing, ignoreRejection, textOf, TimeoutError } from './errors.js'
+import { describeTopicKey, type GroupInfo, parseGroupInfo } from './group-info.js'
+import { field } from './resp.js'
+import { groupsOf, parseSettings } from './status.js'
+import { now, timeUntil, within } from './time.js'
 import type { TypedFields } from './typed-fields.js'
 
 // In milliseconds.
@@ -21,8 +21,8 @@ export class Preflight {
   readonly #group: string
   readonly #track: <T>(start: () => Promise<T>) => Promise<T>
   #turn: Promise<unknown> = Promise.resolve() // the end of the latest check
-  #info: unknown[] = []
-  #infoExpires = 0
+  #cached?: { info: GroupInfo, expires: number }
+  #fairness?: { isFair: boolean, expires: number }
   #uniqueExpires = 0
 
   /** `track` runs a call unless the queue is closed. */
@@ -37,11 +37,17 @@ export class Preflight {
     return this.#inTurn(timeout, deadline => this.#check(needs, deadline))
   }
 
-  /** Reports whether the group is known to serve tenants in turn. */
+  /**
+   * Reports whether the group is known to serve tenants in turn. Unlike the checks, it waits for
+   * XQ.INFO through an outage, because its answer changes what is stored.
+   */
   isFair(timeout: number): Promise<boolean> {
     return this.#inTurn(timeout, async deadline => {
-      await this.#refresh(deadline)
-      return sortOf(this.#ownGroup() ?? []) === FAIR
+      if (!this.#fairness || now() >= this.#fairness.expires) {
+        const reply = await this.#send(deadline, 'XQ.INFO').catch(ignoreRejection)
+        this.#fairness = { isFair: parseGroupInfo(reply ?? [], this.#group).sort === FAIR, expires: now() + CACHE }
+      }
+      return this.#fairness.isFair
     })
   }
 
@@ -61,17 +67,13 @@ export class Preflight {
   async #check({ key, priority, tenant, unique }: TypedFields, deadline: number): Promise<string> {
     let keyField = 'key'
     if (key !== undefined) {
-      await this.#refresh(deadline)
-      keyField = this.#keyField()
-      this.#checkSort('key', `ORDERBY ${keyField}`)
+      keyField = this.#checkKey(await this.#info(deadline))
     } else if (priority !== undefined) {
-      await this.#refresh(deadline)
-      this.#checkSort('priority', 'PRIORITYBY priority')
+      this.#checkSort(await this.#info(deadline), 'priority', 'PRIORITYBY priority')
     } else if (tenant !== undefined) {
-      await this.#refresh(deadline)
-      this.#checkTenantKey()
-      this.#checkSort('tenant', FAIR)
+      this.#checkTenant(await this.#info(deadline))
     }
+
     if (unique !== undefined && now() >= this.#uniqueExpires) {
       await this.#ensureUnique(deadline)
       this.#uniqueExpires = now() + CACHE
@@ -80,57 +82,42 @@ export class Preflight {
   }
 
   /** XQ.LAYOUT has the fields of XQ.INFO that describe a topic. If both are rejected, nothing is checked. */
-  async #refresh(deadline: number): Promise<void> {
-    if (now() < this.#infoExpires) {
-      return
+  async #info(deadline: number): Promise<GroupInfo> {
+    if (!this.#cached || now() >= this.#cached.expires) {
+      const timeout = Math.min((deadline - now()) / 2, INFO_TIMEOUT)
+      const reply = await this.#caller.read<unknown[]>(['XQ.INFO', this.#caller.stream], timeout)
+        .catch(ignoreMissing)
+        .catch(() => this.#send(deadline, 'XQ.LAYOUT'))
+        .catch(ignoreRejection)
+      this.#cached = { info: parseGroupInfo(reply ?? [], this.#group), expires: now() + CACHE }
     }
-    const { stream } = this.#caller
-    const timeout = Math.min((deadline - now()) / 2, INFO_TIMEOUT)
-    const reply = await this.#caller.read<unknown[]>(['XQ.INFO', stream], timeout)
-      .catch(ignoreMissing)
-      .catch(() => this.#send(deadline, 'XQ.LAYOUT'))
-      .catch(ignoreRejection)
-    this.#info = reply ?? []
-    this.#infoExpires = now() + CACHE
+    return this.#cached.info
   }
 
-  #keyField(): string {
-    if (!field(this.#info, 'shards')) {
-      return 'key'
+  #checkKey(info: GroupInfo): string {
+    if (info.keyField === '' || RESERVED.includes(info.keyField)) {
+      throw this.#wrongTopicKey(info, 'key')
     }
-    const name = String(field(this.#info, 'key'))
-    if (name === '' || RESERVED.includes(name)) {
-      throw this.#wrongTopicKey('key', name)
-    }
-    return name
+    this.#checkSort(info, 'key', `ORDERBY ${info.keyField}`)
+    return info.keyField
   }
 
-  #checkTenantKey(): void {
-    const name = String(field(this.#info, 'key'))
-    if (field(this.#info, 'shards') && name !== 'tenant') {
-      throw this.#wrongTopicKey('tenant', name)
+  #checkTenant(info: GroupInfo): void {
+    if (info.isTopic && info.keyField !== 'tenant') {
+      throw this.#wrongTopicKey(info, 'tenant')
     }
+    this.#checkSort(info, 'tenant', FAIR)
   }
 
-  #wrongTopicKey(option: string, name: string): Error {
-    const layout = name === '' ? 'has no KEY' : `has the KEY ${name}`
-    return this.#unsupported(option, `the topic ${layout}; use a topic with the KEY ${option}`)
-  }
-
-  #ownGroup(): unknown[] | undefined {
-    return groupsOf(this.#info).find(group => String(field(group, 'name')) === this.#group)
+  #wrongTopicKey(info: GroupInfo, option: string): Error {
+    return this.#unsupported(option, `the topic ${describeTopicKey(info)}; use a topic with the KEY ${option}`)
   }
 
   /** A group without consumers may be about to get its settings from the first worker. */
-  #checkSort(option: string, needed: string): void {
-    const group = this.#ownGroup()
-    if (!group) {
-      return
-    }
-    const sort = sortOf(group)
-    const conflicts = sort === undefined ? Number(field(group, 'consumers')) > 0 : sort !== needed
+  #checkSort({ sort, consumers }: GroupInfo, option: string, needed: string): void {
+    const conflicts = sort === '' ? consumers > 0 : sort !== needed
     if (conflicts) {
-      throw this.#unsupported(option, `group "${this.#group}" needs ${needed}, but has ${sort ?? 'no order'}`)
+      throw this.#unsupported(option, `group "${this.#group}" needs ${needed}, but has ${sort || 'no order'}`)
     }
   }
 
@@ -181,24 +168,10 @@ export class Preflight {
 
   /** Retries through outages. The commands are idempotent, and none adds the job. */
   #send(deadline: number, command: string, ...words: string[]): Promise<unknown[]> {
-    return this.#caller.read([command, this.#caller.stream, ...words], Math.max(Math.ceil(deadline - now()), 1))
+    return this.#caller.read([command, this.#caller.stream, ...words], timeUntil(deadline))
   }
 
   #unsupported(option: string, reason: string): Error {
     return new Error(`queue "${this.#caller.stream}" does not support the option ${option}: ${reason}`)
-  }
-}
-
-function groupsOf(info: unknown[]): unknown[][] {
-  return (field(info, 'groups') ?? []) as unknown[][]
-}
-
-function sortOf(group: unknown[]): string | undefined {
-  return parseSettings(group).find(([name]) => SORTS.includes(name))?.flat().join(' ')
-}
-
-function ignoreRejection(error: unknown): undefined {
-  if (!(error instanceof ErrorReply) || isOutage(error)) {
-    throw error
   }
 }

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { isMainThread } from 'node:worker_threads'
 import type { Caller } from './caller.js'
-import { isOutage } from './errors.js'
+import { ignoreRejection } from './errors.js'
 import { Feature } from './feature.js'
 import type { Ticket } from './link.js'
-import { type Command, ErrorReply } from './resp.js'
+import type { Command } from './resp.js'
 import { CONSUMER_PREFIX, currentJobId, otherRunningJobs, type RunningJob } from './running.js'
 import { type JobStatus, parseStatus } from './status.js'
 import { now, timeUntil } from './time.js'
@@ -108,14 +108,8 @@ export class Producer {
 
   /** Without permission for XQ.JOB, or without the group, the job is unknown. */
   async #lookUp(group: string, { name, deadline }: DelayedJob): Promise<JobStatus> {
-    try {
-      return parseStatus(await this.#caller.read(['XQ.JOB', this.#caller.stream, group, 'NAME', name], timeUntil(deadline)))
-    } catch (error) {
-      if (error instanceof ErrorReply && !isOutage(error)) {
-        return parseStatus([])
-      }
-      throw error
-    }
+    const command = ['XQ.JOB', this.#caller.stream, group, 'NAME', name]
+    return parseStatus(await this.#caller.read<unknown[]>(command, timeUntil(deadline)).catch(ignoreRejection) ?? [])
   }
 
   /**

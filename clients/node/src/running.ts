@@ -37,10 +37,20 @@ function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as PromiseLike<unknown> | null | undefined)?.then === 'function'
 }
 
-/** Returns the entry ID of the handler's job, or of the job that `millrace consume` has started this program for. */
+/** Returns the handler's job, or the job that `millrace consume` has started this program for. */
+export function currentJob(): RunningJob | undefined {
+  return current.getStore() ?? consumedJob()
+}
+
+function consumedJob(): RunningJob | undefined {
+  const { JOB_STREAM: stream, JOB_GROUP: group = '', JOB_ID: id = '' } = process.env
+  return stream && isEntryId(id) ? { stream, group, id } : undefined
+}
+
+/** Returns the entry ID of the current job if it belongs to this stream. Another stream can have the same ID. */
 export function currentJobId(stream: string): string | undefined {
-  const id = current.getStore()?.id ?? (process.env.JOB_STREAM === stream ? process.env.JOB_ID : undefined)
-  return id !== undefined && isEntryId(id) ? id : undefined
+  const job = currentJob()
+  return job?.stream === stream ? job.id : undefined
 }
 
 /** Returns the tenant of the handler's job. */

@@ -4,9 +4,6 @@ import { check, checkCount, checkDuration, checkFlag, checkKeys, checkName } fro
 
 export const DEFAULT_CONSUMER_IDLE = 3_600_000
 
-/** The settings that sort a group's jobs. It can have one of them. */
-export const SORTS = ['ORDERBY', 'PRIORITYBY', 'FAIRBY']
-
 /** Settings of the consumer group, for all its workers. Those left out keep their values. */
 export interface GroupSettings {
   /** Redelivers a job after this many milliseconds without a heartbeat. For a new group: 30,000. */

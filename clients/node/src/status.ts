@@ -114,10 +114,18 @@ export function parseStatus(reply: unknown[]): JobStatus {
   return job
 }
 
+/** Returns the groups in a reply of XQ.INFO. */
+export function groupsOf(reply: unknown[]): unknown[][] {
+  return (field(reply, 'groups') ?? []) as unknown[][]
+}
+
+export function findGroup(reply: unknown[], name: string): unknown[] | undefined {
+  return groupsOf(reply).find(group => String(field(group, 'name')) === name)
+}
+
 /** Until the group exists, all entries are waiting. An empty reply stands for a missing stream. */
 export function parseCounts(reply: unknown[], groupName: string): Counts {
-  const groups = (field(reply, 'groups') ?? []) as unknown[][]
-  const group = groups.find(group => String(field(group, 'name')) === groupName)
+  const group = findGroup(reply, groupName)
   const count = (name: string, of = group ?? []) => Number(field(of, name) ?? 0)
   const [running, retrying, parked] = [count('in-flight'), count('held'), count('parked')]
   const waiting = group ? count('lag') + count('pending') - running - retrying - parked : count('length', reply)

@@ -1,6 +1,6 @@
 // The settings that a worker of typed jobs gives its group. They are those of the Go package messaging/jobs.
-import type { GroupInfo } from './group-info.js'
-import { DEFAULT_CONSUMER_IDLE, type GroupSettings, SORTS } from './settings.js'
+import { describeTopicKey, type GroupInfo } from './group-info.js'
+import { DEFAULT_CONSUMER_IDLE, type GroupSettings } from './settings.js'
 
 const DEFAULT_HISTORY = 86_400_000
 /** The highest limit of DEADLETTER. */
@@ -58,19 +58,18 @@ export class TypedGroup {
         `but this worker needs ${needs}; use another stream`)
     }
 
-    const sort = SORTS.find(name => info.settings.has(name))
-    const has = sort ? `${sort} ${String(info.settings.get(sort)?.[0])}` : ''
-    if (has === needs) {
+    if (info.sort === needs) {
       return {}
     }
-    if (has) {
-      throw this.#otherSort(info, has, needs)
+    if (info.sort) {
+      throw this.#otherSort(info, needs)
     }
     return settings
   }
 
   /** Returns the sort as XQ.INFO reports it, and as settings. */
-  #neededSort({ isTopic, keyField }: GroupInfo): [string, GroupSettings] {
+  #neededSort(info: GroupInfo): [string, GroupSettings] {
+    const { isTopic, keyField } = info
     switch (this.#order) {
       case 'key':
         return [keyField && `ORDERBY ${keyField}`, { orderBy: keyField }]
@@ -78,14 +77,13 @@ export class TypedGroup {
         return ['PRIORITYBY priority', { priorityBy: 'priority' }]
       case 'tenant':
         if (isTopic && keyField !== 'tenant') {
-          const layout = keyField ? `has the KEY ${keyField}` : 'has no KEY'
-          throw new Error(`the topic "${this.#stream}" ${layout}, but a fair worker needs a topic with the KEY tenant`)
+          throw new Error(`the topic "${this.#stream}" ${describeTopicKey(info)}, but a fair worker needs a topic with the KEY tenant`)
         }
         return ['FAIRBY tenant', { fairBy: 'tenant' }]
     }
   }
 
-  #otherSort({ settings }: GroupInfo, has: string, needs: string): Error {
+  #otherSort({ settings, sort: has }: GroupInfo, needs: string): Error {
     const [sort, field] = has.split(' ')
     const dependents = ['BATCH', 'KEYLIMIT', 'KEYRATE'].filter(name => settings.has(name))
     const command = ['XQ.ALTER', this.#stream, 'GROUP', TYPED_GROUP, needs, 'UNSET', sort, ...dependents].filter(Boolean).join(' ')

@@ -103,6 +103,17 @@ describe('while a job runs', concurrently, () => {
     assert.equal(await scheduled(queue), 0)
   })
 
+  test('a typed add by a job of another queue with the same entry ID is a duplicate', async t => {
+    const add = (queue, delay) => charge.add(queue, 1, { id: 'round', delay })
+    const { queue } = await runRound(t, 'twin', add)
+    const { id } = await queue.job('round')
+    await send('XADD', 'other-twin', id, 'n', '1')
+
+    startWorker(t, 'other-twin', { history: hour }, () => add(queue, hour))
+    await openQueue(t, 'other-twin').result(id)
+    assert.equal(await scheduled(queue), 0)
+  })
+
   test('an add without permission for XQ.JOB is a duplicate', async t => {
     const { queue } = await runRound(t, 'denied', addPlain)
     await send('ACL', 'SETUSER', 'blind', 'on', '>secret', '~*', '+xq.schedule')

@@ -188,6 +188,23 @@ describe('a fair queue', concurrently, () => {
     assert.equal(await mail.result(queue, await mail.add(queue, 1, { tenant: 'a' })), 'a')
   })
 
+  test('passes the tenant of a job to its steps after XQ.INFO has failed for long', async t => {
+    // The pauses between these rejections exceed the 2 s after which a check would give up on XQ.INFO.
+    const faults = Array.from({ length: 10 }, () => ({ command: 'XQ.INFO', reply: '-CLUSTERDOWN no leader' }))
+    const queue = openQueue(t, 'outage', { url: await startProxy(t, server, faults) })
+    const parent = new JobType('parent')
+    const addStep = parent.handle(async () => {
+      const flow = queue.workflow('w')
+      flow.step(mail, 1)
+      await flow.add()
+    })
+    startWorker(t, 'outage', [mail.handle((_, job) => job.fields.tenant), addStep], { fair: true })
+
+    const direct = openQueue(t, 'outage')
+    await parent.result(direct, await parent.add(direct, 1, { tenant: 'a' }))
+    assert.equal(await mail.result(direct, 'w/mail/0'), 'a')
+  })
+
   test('passes the tenant of a job to its steps, unless their queue is not fair', async t => {
     const [fair, ordered] = [openQueue(t, 'parents'), openQueue(t, 'children')]
     const echoTenant = mail.handle((_, job) => job.fields.tenant ?? 'none')

@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from fixtures import Case, url
+from fixtures import Case, db, url
 
 import millrace
 from millrace import AsyncQueue, Job, JobType, TypedWorker
@@ -105,6 +105,15 @@ class RunningJobTest(Case):
     async def test_typed_add_outside_its_context_is_a_duplicate(self) -> None:
         await self.run_round(add_typed)
         await add_typed(self.queue, HOUR)
+        self.assertEqual(await self.scheduled(), 0)
+
+    async def test_typed_add_by_a_job_of_another_queue_with_the_same_entry_id_is_a_duplicate(self) -> None:
+        await self.run_round(add_typed)
+        other = self.open(f"{self.name}.other")
+        id = db.xadd(other.name, {"n": 1}, id=(await self.queue.job("round")).id).decode()
+
+        self.work(lambda _: add_typed(self.queue, HOUR), other.name, history=600)
+        await other.result(id, timeout=60)
         self.assertEqual(await self.scheduled(), 0)
 
     async def test_add_without_permission_for_xq_job_is_a_duplicate(self) -> None:

@@ -203,6 +203,22 @@ class FairQueueTest(TypedCase):
         await self.start(echo_tenant, fair=True, tenant_limit=1)
         self.assertEqual(await self.result(await mail.add_async(self.queue, 1, tenant="a")), '"a"')
 
+    async def test_steps_inherit_the_tenant_after_xq_info_has_failed_for_long(self) -> None:
+        outage = [b"-CLUSTERDOWN no leader\r\n"] * 2
+        proxy = self.proxy(on_reply=lambda reply: outage.pop() if outage and b"FAIRBY" in reply else reply)
+        queue = self.open(url=proxy.url)
+        self.patch("_preflight.INFO_TIMEOUT", 0.001)
+
+        async def add_step(*_: object) -> None:
+            flow = queue.workflow("w")
+            flow.step(mail, 1)
+            await flow.add()
+
+        parent = JobType[int, None]("parent")
+        await self.start(echo_tenant, parent.handle(add_step), fair=True)
+        await self.result(await parent.add_async(self.queue, 1, tenant="a"))
+        self.assertEqual(await mail.result_async(self.queue, "w/mail/0", timeout=60), "a")
+
     async def test_steps_inherit_the_tenant_unless_their_queue_is_not_fair(self) -> None:
         async def add_steps(*_: object) -> None:
             own, other = self.queue.workflow("own"), ordered.workflow("other")

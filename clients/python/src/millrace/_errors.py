@@ -1,9 +1,12 @@
 """What the errors of the server and of redis-py mean for a retry."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Awaitable, Iterator
+from typing import TypeVar
 
 import redis
+
+T = TypeVar("T")
 
 
 class SettingsError(redis.RedisError):
@@ -75,6 +78,16 @@ def is_missing(error: BaseException) -> bool:
 def is_unsupported(error: BaseException) -> bool:
     """The server, or the feature level of its cluster, lacks an option."""
     return isinstance(error, redis.ResponseError) and _UNSUPPORTED.search(str(error)) is not None
+
+
+async def ignoring_rejection(call: Awaitable[T]) -> T | None:
+    """Returns None after an error reply that a retry would get again, such as NOPERM."""
+    try:
+        return await call
+    except redis.ResponseError as error:
+        if is_transient(error):
+            raise
+        return None
 
 
 def backoff() -> Iterator[float]:

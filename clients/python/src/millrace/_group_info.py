@@ -1,4 +1,4 @@
-"""What a worker reads from XQ.INFO."""
+"""What workers and typed adds read from XQ.INFO."""
 
 from dataclasses import dataclass
 from typing import Any
@@ -8,6 +8,8 @@ from ._resp import pairs
 from ._settings import parse_settings
 
 Stored = dict[bytes, list[bytes]]
+
+_SORTS = (b"ORDERBY", b"PRIORITYBY", b"FAIRBY")  # a group can have one of them
 
 
 @dataclass(frozen=True)
@@ -31,6 +33,15 @@ class GroupInfo:
     def number(self, name: bytes) -> int:
         """Returns the first value of a setting of the group, or 0."""
         return int(self.settings.get(name, [0])[0])
+
+    @property
+    def sort(self) -> str:
+        """The setting that sorts the jobs, such as ORDERBY key. It is empty if there is none."""
+        return next((decode(b" ".join([name, *self.settings[name]])) for name in _SORTS if name in self.settings), "")
+
+    def describe_topic_key(self) -> str:
+        """Completes a sentence about a topic."""
+        return f"has the KEY {self.key_field}" if self.key_field else "has no KEY"
 
 
 def parse_group_info(reply: list[Any], name: str) -> GroupInfo:

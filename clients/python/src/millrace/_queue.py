@@ -19,10 +19,10 @@ from ._errors import is_unsupported
 from ._feature import Feature
 from ._job import Duration, check, check_name, check_timeout, decode, delay_milliseconds, encode_fields, milliseconds
 from ._link import BlockingLink, Link, run_blocking
-from ._preflight import Preflight
+from ._preflight import ORDERS, Preflight
 from ._resp import Command
 from ._running import current_job_id, current_tenant, other_running_jobs
-from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeError
+from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeError, default_deadline
 from ._slots import UNLIMITED
 from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
 from ._telemetry import load_telemetry, sending, with_trace
@@ -63,7 +63,7 @@ class _NewJob:
 
 def _inheriting(step: NewStep, tenant: str) -> NewStep:
     """Gives a step the tenant of the handler's job, unless it has a tenant or another order of its own."""
-    if step.fields.keys().isdisjoint({"key", "priority", "tenant"}):
+    if step.fields.keys().isdisjoint(ORDERS):
         return dataclasses.replace(step, fields=step.fields | {"tenant": tenant})
     return step
 
@@ -231,7 +231,7 @@ class AsyncQueue:
 
     async def _add_recurring(self, name: str, words: Command, deadline: float) -> None:
         async def schedule(same_type: Command) -> None:
-            await self._write(["XQ.SCHEDULE", self.name, name, *same_type, *words], deadline)
+            await self._sender.write_idempotent(["XQ.SCHEDULE", self.name, name, *same_type, *words], deadline)
 
         await self._with_same_type(_job_type.get(), schedule)
 
@@ -287,12 +287,9 @@ class AsyncQueue:
     async def _add_steps(self, tenant: str | None, id: str, steps: list[NewStep], deadline: float) -> None:
         """tenant is that of the job whose handler has begun the workflow."""
         what = f"workflow {id!r}"
-        if any("key" in step.fields for step in steps):
-            await self._preflight.check_key(deadline)
-        if any("priority" in step.fields for step in steps):
-            await self._preflight.check_priority(deadline)
-        if any("tenant" in step.fields for step in steps):
-            await self._preflight.check_tenant(deadline)
+        for option in ORDERS:
+            if any(option in step.fields for step in steps):
+                await self._preflight.run([option], deadline)
         if tenant is not None and await self._preflight.is_fair(deadline):
             steps = [_inheriting(step, tenant) for step in steps]
 
@@ -309,14 +306,11 @@ class AsyncQueue:
         return ["XQ.SCHEDULE", self.name, step.name, *after, "*", *with_trace(encode_fields(step.fields), trace)]
 
     async def _remove(self, command: str, id: str) -> bool:
-        reply, repeated = await self._write([command, self.name, id], time.monotonic() + DEFAULT_TIMEOUT)
+        reply, repeated = await self._sender.write_idempotent([command, self.name, id], default_deadline())
         removed = reply not in (0, [0])
         if repeated and not removed:
             raise UnknownOutcomeError(f"{id!r} may have been cancelled: a reply was lost, and it is no longer waiting")
         return removed
-
-    async def _write(self, command: Command, deadline: float) -> tuple[Any, bool]:
-        return await self._sender.write(str(command[0]), partial(self._link.call, command), deadline)
 
 
 class _BlockingQueue(AsyncQueue):

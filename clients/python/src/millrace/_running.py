@@ -25,12 +25,18 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=running.clear)
 
 
-def current_job_id(stream: str) -> str | None:
-    """Returns the entry ID of the handler's job, or of the job that millrace consume has started this program for."""
+def current_job() -> RunningJob | None:
+    """Returns the handler's job, or the job that millrace consume has started this program for."""
     if job := current.get():
-        return job.id
-    id = os.environ.get("JOB_ID", "")
-    return id if os.environ.get("JOB_STREAM") == stream and is_entry_id(id) else None
+        return job
+    stream, group, id = (os.environ.get(name, "") for name in ("JOB_STREAM", "JOB_GROUP", "JOB_ID"))
+    return RunningJob(stream, group, id, None) if stream and is_entry_id(id) else None
+
+
+def current_job_id(stream: str) -> str | None:
+    """Returns the entry ID of the current job if it belongs to this stream. Another stream can have the same ID."""
+    job = current_job()
+    return job.id if job and job.stream == stream else None
 
 
 def current_tenant() -> str | None:

@@ -4,6 +4,7 @@ import math
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, TypeVar
 
 import redis
@@ -32,6 +33,10 @@ class Window:
     is_known: bool = False
 
 
+def default_deadline() -> float:
+    return time.monotonic() + DEFAULT_TIMEOUT
+
+
 class Sender:
     def __init__(self, stream: str, link: Link) -> None:
         self.stream = stream
@@ -39,9 +44,13 @@ class Sender:
         self._window = Window()
         self._window_expires = 0.0
 
-    async def read(self, command: Command) -> Any:
-        deadline = time.monotonic() + DEFAULT_TIMEOUT
-        return await self.retry(lambda: self.link.call(command, deadline), deadline)
+    async def read(self, command: Command, deadline: float | None = None) -> Any:
+        until = default_deadline() if deadline is None else deadline
+        return await self.retry(lambda: self.link.call(command, until), until)
+
+    async def write_idempotent(self, command: Command, deadline: float) -> tuple[Any, bool]:
+        """Like write, for one command that is always safe to repeat."""
+        return await self.write(str(command[0]), partial(self.link.call, command), deadline)
 
     async def retry(self, attempt: Callable[[], Awaitable[T]], deadline: float) -> T:
         pauses = backoff()

@@ -11,9 +11,6 @@ from ._resp import Command
 
 DEFAULT_CONSUMER_IDLE = 3600
 
-SORTS = (b"ORDERBY", b"PRIORITYBY", b"FAIRBY")
-"""The settings that sort a group's jobs. It can have one of them."""
-
 Filter = Mapping[str, str | Sequence[str]]
 """The patterns of each field. An empty mapping matches all jobs."""
 

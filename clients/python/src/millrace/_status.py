@@ -8,7 +8,7 @@ from typing import Any
 
 import redis
 
-from ._errors import backoff, is_missing, is_transient, is_unsupported, name_key
+from ._errors import backoff, ignoring_rejection, is_missing, is_transient, is_unsupported, name_key
 from ._history import HistoryCheck
 from ._job import PermanentError, PicklableError, decode
 from ._link import Link
@@ -182,14 +182,9 @@ class Statuses:
 
     async def entry_named(self, name: str, group: str, deadline: float) -> str | None:
         """Returns the entry ID that a name finds in a group, or None also without permission for XQ.JOB."""
-        sender = self._sender
-        command: Command = ["XQ.JOB", sender.stream, group, "NAME", name]
-        try:
-            return _parse(await sender.retry(lambda: sender.link.call(command, deadline), deadline)).id
-        except redis.ResponseError as error:
-            if is_transient(error):
-                raise
-            return None
+        command: Command = ["XQ.JOB", self._sender.stream, group, "NAME", name]
+        reply = await ignoring_rejection(self._sender.read(command, deadline))
+        return None if reply is None else _parse(reply).id
 
     async def result(self, id: str, deadline: float, type: str | None) -> str | None:
         wait = _Wait(id, deadline, self._closings, type)

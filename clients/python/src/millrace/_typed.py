@@ -11,6 +11,7 @@ from typing import Any
 from ._job import Duration, Job, PermanentError, check_timeout, delay_milliseconds
 from ._json import decode_json, encode_json
 from ._link import run_blocking
+from ._preflight import ORDERS
 from ._queue import AsyncQueue, Queue, of_type
 from ._results import Dropped
 from ._sender import DEFAULT_TIMEOUT
@@ -155,20 +156,15 @@ def _check_delay(unique: str | None, delay: Duration | None, every: Duration | N
 
 
 def _needs_preflight(fields: dict[str, str]) -> bool:
-    return not fields.keys().isdisjoint({"key", "unique", "priority", "tenant"})
+    return not fields.keys().isdisjoint({*ORDERS, "unique"})
 
 
 async def _preflight(queue: AsyncQueue, fields: dict[str, str], timeout: Duration) -> float:
     """Copies the key to the KEY field of a topic. Returns the rest of the timeout."""
     deadline = time.monotonic() + check_timeout(timeout)
+    key_field = await queue._preflight.run(fields, deadline)
     if "key" in fields:
-        fields[await queue._preflight.check_key(deadline)] = fields["key"]
-    elif "priority" in fields:
-        await queue._preflight.check_priority(deadline)
-    elif "tenant" in fields:
-        await queue._preflight.check_tenant(deadline)
-    if "unique" in fields:
-        await queue._preflight.ensure_unique(deadline)
+        fields[key_field] = fields["key"]
     return max(deadline - time.monotonic(), 0.001)
 
 

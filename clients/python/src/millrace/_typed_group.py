@@ -5,7 +5,7 @@ from typing import Literal
 from ._group_info import GroupInfo
 from ._job import decode
 from ._resp import Command
-from ._settings import DEFAULT_CONSUMER_IDLE, SORTS
+from ._settings import DEFAULT_CONSUMER_IDLE
 
 TYPED_GROUP = "workers"
 DEFAULT_HISTORY = 86_400
@@ -57,11 +57,10 @@ class TypedGroup:
                 f"but this worker needs {needs}; use another stream"
             )
 
-        has = next((decode(b" ".join([name, *info.settings[name]])) for name in SORTS if name in info.settings), "")
-        if has == needs:
+        if info.sort == needs:
             return {}
-        if has:
-            raise self._other_sort(info, has, needs)
+        if info.sort:
+            raise self._other_sort(info, needs)
         return settings
 
     def _needed_sort(self, info: GroupInfo) -> tuple[str, dict[str, object]]:
@@ -71,13 +70,14 @@ class TypedGroup:
         if self._order == "priority":
             return "PRIORITYBY priority", {"priority_by": "priority"}
         if info.is_topic and info.key_field != "tenant":
-            layout = f"has the KEY {info.key_field}" if info.key_field else "has no KEY"
+            layout = info.describe_topic_key()
             raise ValueError(
                 f"the topic {self._stream!r} {layout}, but a fair worker needs a topic with the KEY tenant"
             )
         return "FAIRBY tenant", {"fair_by": "tenant"}
 
-    def _other_sort(self, info: GroupInfo, has: str, needs: str) -> ValueError:
+    def _other_sort(self, info: GroupInfo, needs: str) -> ValueError:
+        has = info.sort
         dependents = [name for name in ("BATCH", "KEYLIMIT", "KEYRATE") if name.encode() in info.settings]
         command = ["XQ.ALTER", self._stream, "GROUP", TYPED_GROUP, *needs.split(), "UNSET", has.split()[0], *dependents]
         if has == "FAIRBY tenant":
