@@ -36,8 +36,9 @@ type Warn = (loss: string, error: unknown) => void
  * Invariants:
  *
  *  1. Heartbeats cover a job from its delivery until its result is stored.
- *  2. No result is sent for a job that is known to be lost. It is only released, because a
- *     cancelled job blocks its ORDERBY value until then.
+ *  2. No result is sent for a job that is known to be lost. It is released when its handler has
+ *     ended, and not earlier: until then, a cancelled job holds back its ORDERBY value and the
+ *     steps that clean up after it.
  *  3. XQ.NACK cannot name a delivery. So if the server may already have taken a job back, its
  *     XQ.NACK is never in flight together with a read, which could deliver the job again.
  */
@@ -169,9 +170,6 @@ export class Consumer {
 
   /** Returns jobs to the group without using up an attempt. */
   async release(leases: Lease[], delay?: number): Promise<void> {
-    if (leases.some(lease => lease.lost)) {
-      await this.#inTurn(() => this.#releaseLost(leases)).catch(() => {}) // ACKWAIT releases them too
-    }
     const command = (ids: string[]) => [...this.#nack('SILENT', ids), ...delay ? ['DELAY', String(delay)] : []]
     await this.#store(leases, () => this.#inTurn(() => this.#send(leases, command)))
   }
@@ -307,7 +305,7 @@ export class Consumer {
   }
 
   async #releaseLost(leases: Lease[]): Promise<void> {
-    const latest = leases.filter(lease => lease.lost && this.held.get(lease.job.id) === lease)
+    const latest = leases.filter(lease => this.held.get(lease.job.id) === lease)
     if (latest.length > 0) {
       await this.#results.send(this.#nack('SILENT', latest.map(lease => lease.job.id)))
     }
@@ -333,9 +331,10 @@ export class Consumer {
 
   async #send(leases: Lease[], command: (ids: string[]) => Command): Promise<void> {
     await this.#results.connect() // can take seconds, in which a job can be lost
-    const ids = leases.filter(lease => !lease.lost).map(lease => lease.job.id)
-    if (ids.length > 0) {
-      await this.#results.send(command(ids))
+    const owned = leases.filter(lease => !lease.lost)
+    if (owned.length > 0) {
+      await this.#results.send(command(owned.map(lease => lease.job.id)))
+      owned.forEach(lease => { lease.reported = true })
     }
   }
 
@@ -356,6 +355,20 @@ export class Consumer {
         }
       }
       await pause(retryPause(failures), signal)
+    }
+
+    const isStillRunning = (lease: Lease) => lease.lost && lease.overrun !== undefined
+    for (const lease of leases.filter(isStillRunning)) {
+      void lease.overrun?.then(() => this.#forget([lease]))
+    }
+    await this.#forget(leases.filter(lease => !isStillRunning(lease)))
+  }
+
+  /** Stops holding jobs, and first releases those that are lost (invariant 2). */
+  async #forget(leases: Lease[]): Promise<void> {
+    const lost = leases.filter(lease => lease.lost && !lease.reported)
+    if (lost.length > 0) {
+      await this.#inTurn(() => this.#releaseLost(lost)).catch(() => {}) // ACKWAIT releases them too
     }
     for (const lease of leases) {
       if (this.held.get(lease.job.id) === lease) {
@@ -384,7 +397,7 @@ export class Consumer {
   async #releaseUnheld(): Promise<number> {
     let kept = 0
     for await (const ids of this.#pending(this.#reads)) {
-      const unheld = ids.filter(id => this.held.get(id)?.lost ?? true)
+      const unheld = ids.filter(id => !this.held.has(id))
       if (unheld.length > 0) {
         await this.#reads.send(this.#nack('SILENT', unheld))
       }

@@ -45,6 +45,10 @@ export class Lease {
   renewed = now()
   /** The worker is known not to own this delivery, so it must send no result. */
   lost = false
+  /** The server has received the job's acknowledgment or release. */
+  reported = false
+  /** Set if the handler still runs after its timeout has ended the attempt. Resolves when it ends. */
+  overrun?: Promise<void>
   /** The handler was told to stop, or must not start. */
   cancelled = false
   /** The handler has ended, or will never start. */

@@ -76,7 +76,7 @@ export class Runner {
     }
     lease.timedOut = true
     this.#options.warn(new Error(`the handler of ${lease.name} ignores its timeout, and keeps its slot until it ends; use job.signal`))
-    void this.#abandon(outcome)
+    lease.overrun = this.#abandon(outcome)
     throw new TimeoutError(`${text}; the handler is still running`)
   }
 

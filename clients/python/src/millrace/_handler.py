@@ -33,6 +33,8 @@ class Outcome:
     returned: bool = False
     value: object = None
     failure: Failure | None = None
+    overrun: asyncio.Future[None] | None = None
+    """Set if the handler still runs after its timeout has ended the attempt. It is done when the handler ends."""
 
 
 @dataclass(slots=True, eq=False)
@@ -49,7 +51,7 @@ class _Call:
     task: asyncio.Task[None] | None = None  # set once it can be cancelled
     timer: asyncio.TimerHandle | None = None
     timed_out: bool = False
-    abandoned: bool = False
+    overrun: asyncio.Future[None] | None = None  # see Outcome
 
 
 class Runner:
@@ -179,7 +181,7 @@ class Runner:
             "the handler of %s ignores its timeout, and keeps its slot until it ends", call.policy.describe(call.job)
         )
         call.timed_out = True
-        call.abandoned = True
+        call.overrun = call.outcome.get_loop().create_future()
         self.stuck += 1
         self._conclude(call, self._timeout_error(call, None))
 
@@ -193,7 +195,8 @@ class Runner:
         running.discard(call.running)
         if call.timer:
             call.timer.cancel()
-        if call.abandoned:
+        if call.overrun is not None:
+            resolve(call.overrun)
             self.stuck -= 1
             self.slot_freed.set()
         elif call.timed_out and call.error is not None:
@@ -210,7 +213,7 @@ class Runner:
             outcome = Outcome()
         else:
             log_failure(call.job, call.policy, error)
-            outcome = Outcome(failure=failure_of(error, call.job, call.policy, call.group_limit))
+            outcome = Outcome(failure=failure_of(error, call.job, call.policy, call.group_limit), overrun=call.overrun)
         resolve(call.outcome, outcome)
         if call.operation:
             is_counted = outcome.failure is not None and outcome.failure.mode != "SILENT"

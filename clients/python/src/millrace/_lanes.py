@@ -2,13 +2,14 @@
 
 import asyncio
 import contextlib
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable, Coroutine
+from typing import Any
 
 import redis
 
 from ._gate import gate
 from ._group import Group
-from ._handler import Runner
+from ._handler import Outcome, Runner
 from ._leases import Lease, Leases
 from ._progress import Progress
 from ._resp import Command
@@ -52,10 +53,7 @@ class Lanes:
         for lane in lanes:
             ids = {lease.job.id for lease in lane}
             self.busy += len(lane)
-            task = asyncio.create_task(self._run(lane, {running[id] for id in ids if id in running}, owns_gate))
-            self.tasks[task] = ids
-            task.add_done_callback(self._remove)
-            started.append(task)
+            started.append(self._spawn(self._run(lane, {running[id] for id in ids if id in running}, owns_gate), ids))
         return started
 
     async def release(self, leases: list[Lease], options: Command = ()) -> None:
@@ -63,6 +61,13 @@ class Lanes:
         await self._results.release(leases, options)
         for lease in leases:
             self._leases.forget(lease)
+
+    def _spawn(self, work: Coroutine[Any, Any, None], ids: set[str]) -> asyncio.Task[None]:
+        """A later delivery of one of the IDs waits for the task."""
+        task = asyncio.create_task(work)
+        self.tasks[task] = ids
+        task.add_done_callback(self._remove)
+        return task
 
     def _remove(self, task: asyncio.Task[None]) -> None:
         del self.tasks[task]
@@ -79,14 +84,15 @@ class Lanes:
             raise
         finally:
             for lease in ended:
-                self._leases.forget(lease)
+                if not lease.outlives_lane:
+                    self._leases.forget(lease)
             self.busy -= len(lane)
             self.slot_freed.set()
 
     async def _process(self, lane: Lane, owns_gate: bool) -> None:
         """Handles jobs in order, and abandons the rest after a failure."""
         acks = set()
-        failure = None
+        outcome = Outcome()
         rest = lane[:]
         while rest and not self.stopping and not rest[0].job.cancelled.is_set() and (owns_gate or gate.is_open()):
             rest[0].job._on_progress = self._progress.report
@@ -95,7 +101,6 @@ class Lanes:
             rest[0].job._sort_conflict = None
             if rest[0].job._refused:
                 break
-            failure = outcome.failure
             if not outcome.returned or rest[0].revoked:
                 break
             acks.add(self._results.ack(rest.pop(0), outcome.value))
@@ -107,12 +112,21 @@ class Lanes:
         if rest[0].job._refused:
             await self._refuse(rest)
             return
-        if failure is None:
+        if outcome.failure is None:
             await self._results.release(rest)
             return
         # The later jobs go first. After the failure is stored, they could already be delivered again.
         await self._results.release(rest[1:])
-        await self._results.fail(rest[0], failure)
+        if rest[0].revoked and outcome.overrun is not None:
+            rest[0].outlives_lane = True
+            self._spawn(self._release_after(outcome.overrun, rest[0]), set())
+        else:
+            await self._results.fail(rest[0], outcome.failure)
+
+    async def _release_after(self, handler_end: Awaitable[None], lease: Lease) -> None:
+        """The release of a cancelled job starts the steps that clean up after it."""
+        await handler_end
+        await self.release([lease])
 
     async def _refuse(self, lane: Lane) -> None:
         """Releases the jobs, and ends the worker unless another client has set the group's order meanwhile."""

@@ -24,6 +24,7 @@ class Lease:
     renewed: float
     lost: bool = False  # another delivery has replaced this one, so no result is reported
     revoked: bool = False  # the server has rejected a heartbeat: the job was aborted, or taken back
+    outlives_lane: bool = False  # it is revoked, and its handler has ignored the timeout
 
     def __str__(self) -> str:
         return self.policy.describe(self.job)
