@@ -5,8 +5,9 @@ import pkgutil
 from ._address import Sentinel
 from ._bulk import AddManyError
 from ._dependencies import Dependency
+from ._handler_errors import PermanentError, RetryAfter
 from ._history import NoHistoryError
-from ._job import Job, PermanentError, RetryAfter
+from ._job import Job
 from ._job_type import JobType, TypedHandler
 from ._queue import AsyncQueue, Queue
 from ._sender import UnknownOutcomeError

@@ -8,8 +8,8 @@ from typing import Any
 
 import redis
 
+from ._checks import check, check_name
 from ._errors import NotSent, SettingsError, is_transient
-from ._job import check, check_name
 
 DEFAULT_URL = "redis://127.0.0.1:6379"
 REPLY_TIMEOUT = 6.0  # a node with a stalled disk replies after 5 s

@@ -6,8 +6,10 @@ import uuid
 from collections.abc import AsyncIterable, Callable, Iterable, Mapping
 from typing import Any
 
+from ._checks import check_name
+from ._encoding import encode_fields
 from ._errors import is_transient, may_have_run
-from ._job import PicklableError, check_name, encode_fields
+from ._handler_errors import PicklableError
 from ._resp import Command, checked, pairs
 from ._sender import SHARED_PRODUCER, Sender
 from ._telemetry import Telemetry, sending, with_trace

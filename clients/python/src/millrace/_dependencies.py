@@ -4,7 +4,8 @@ import re
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
-from ._job import Job, PermanentError
+from ._handler_errors import PermanentError
+from ._job import Job
 from ._json import decode_json
 
 Result = TypeVar("Result")

@@ -7,7 +7,8 @@ import sys
 import traceback
 from dataclasses import dataclass
 
-from ._job import Job, RetryAfter
+from ._handler_errors import RetryAfter
+from ._job import Job
 from ._policy import AttemptsUsedUp, ForeignJob, Policy
 
 MAX_TEXT_BYTES = 4096
@@ -17,6 +18,7 @@ MAX_CAUSES_BYTES = 2000
 MAX_FRAMES = 40
 
 _MESSAGE = re.compile(r"[\w.<>]+(: |$)")
+_PRIVATE_MODULE = re.compile(r"^millrace\._\w+\.")
 
 log = logging.getLogger("millrace")
 
@@ -66,7 +68,7 @@ def summarize(error: BaseException) -> str:
         return type(error).__name__
     if type(error).__name__.endswith("RemoteTraceback"):  # a process pool sends the causes as one text, with stacks
         text = "\n".join(line for line in text.splitlines() if _MESSAGE.match(line))
-    return _head(text.removeprefix("millrace._job."), MAX_SUMMARY_BYTES)
+    return _head(_PRIVATE_MODULE.sub("", text), MAX_SUMMARY_BYTES)
 
 
 def describe(error: BaseException) -> str:

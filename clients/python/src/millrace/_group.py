@@ -13,11 +13,13 @@ from collections.abc import Container, Sequence
 import redis
 
 from ._address import Address
+from ._checks import check_name
+from ._encoding import decode
 from ._errors import code, is_missing, is_transient, is_unsupported, name_key
 from ._feature import Feature
 from ._filter import describe_filter
 from ._group_info import GroupInfo, parse_group_info
-from ._job import Job, check_name, decode
+from ._job import Job
 from ._link import Link
 from ._resp import Command, checked, pairs
 from ._settings import DEFAULT_CONSUMER_IDLE, Settings

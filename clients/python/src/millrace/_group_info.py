@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Any
 
-from ._job import decode
+from ._encoding import decode
 from ._resp import pairs
 from ._settings import parse_settings
 

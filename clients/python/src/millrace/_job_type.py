@@ -6,8 +6,9 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
+from ._checks import MAX_DELAY_MS, Duration, check, check_count, check_timeout
 from ._dependencies import Dependency, dependencies_of, results_of
-from ._job import MAX_DELAY_MS, Duration, Job, check, check_count, check_timeout
+from ._job import Job
 from ._policy import Policy
 from ._queue import AsyncQueue, Queue, of_type
 from ._sender import DEFAULT_TIMEOUT

@@ -7,7 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NoReturn
 
-from ._job import Job, PermanentError, RetryAfter
+from ._handler_errors import PermanentError, RetryAfter
+from ._job import Job
 
 # The delay of a foreign job grows with its age, so that a backlog which no worker can run keeps none busy.
 # It is random, because jobs that come due together exceed the free slots of the right worker, and are returned again.

@@ -7,9 +7,9 @@ from typing import Any
 
 import redis
 
+from ._encoding import decode
 from ._errors import ignoring_rejection, is_missing
 from ._group_info import GroupInfo, parse_group_info
-from ._job import decode
 from ._resp import pairs
 from ._sender import Sender
 from ._settings import parse_settings

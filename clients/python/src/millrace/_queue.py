@@ -15,9 +15,10 @@ import redis
 
 from ._address import DEFAULT_URL, Address, Sentinel
 from ._bulk import Bulk, Fields
+from ._checks import Duration, check, check_name, check_timeout, delay_milliseconds, milliseconds
+from ._encoding import decode, encode_fields
 from ._errors import is_unsupported
 from ._feature import Feature
-from ._job import Duration, check, check_name, check_timeout, decode, delay_milliseconds, encode_fields, milliseconds
 from ._link import BlockingLink, Link, run_blocking
 from ._preflight import ORDERS, Preflight
 from ._resp import Command

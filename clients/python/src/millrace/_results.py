@@ -9,10 +9,11 @@ from dataclasses import dataclass
 
 import redis
 
+from ._encoding import encode
 from ._errors import backoff, code, is_transient, with_code
 from ._failure import Failure, summarize
 from ._group import Group
-from ._job import Job, encode
+from ._job import Job
 from ._json import encode_json
 from ._leases import Lease
 from ._resp import Command

@@ -6,8 +6,8 @@ from typing import Any
 
 import redis
 
+from ._encoding import decode
 from ._errors import NotSent, SettingsError, code, is_transient
-from ._job import decode
 from ._resp import Command, checked
 
 MIN_LEVEL = 8

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Any
 
+from ._checks import MAX_DELAY_MS, Duration, check, check_count, check_flag, check_name, milliseconds
 from ._filter import OwnFilter
-from ._job import MAX_DELAY_MS, Duration, check, check_count, check_flag, check_name, milliseconds
 from ._resp import Command
 
 DEFAULT_CONSUMER_IDLE = 3600

@@ -8,9 +8,10 @@ from typing import Any
 
 import redis
 
+from ._encoding import decode
 from ._errors import backoff, ignoring_rejection, is_missing, is_transient, is_unsupported, name_key
+from ._handler_errors import PermanentError, PicklableError
 from ._history import HistoryCheck
-from ._job import PermanentError, PicklableError, decode
 from ._link import Link
 from ._pace import Pace
 from ._resp import Command, pairs

@@ -7,8 +7,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from ._checks import check_flag
 from ._failure import summarize
-from ._job import Job, PermanentError, check_flag
+from ._handler_errors import PermanentError
+from ._job import Job
 
 MESSAGE_COUNT = "messaging.batch.message_count"
 JOB_TYPE = "messaging.job.type"

@@ -8,7 +8,9 @@ import time
 from dataclasses import dataclass
 from typing import Any
 
-from ._job import Duration, Job, PermanentError, check_timeout, delay_milliseconds
+from ._checks import Duration, check_timeout, delay_milliseconds
+from ._handler_errors import PermanentError
+from ._job import Job
 from ._json import decode_json, encode_json
 from ._link import run_blocking
 from ._preflight import ORDERS

@@ -2,7 +2,7 @@
 
 import re
 
-from ._job import check, check_name
+from ._checks import check, check_name
 from ._json import encode_json
 
 MAX_PRIORITY = 255

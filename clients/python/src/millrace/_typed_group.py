@@ -2,8 +2,8 @@
 
 from typing import Literal
 
+from ._encoding import decode
 from ._group_info import GroupInfo
-from ._job import decode
 from ._resp import Command
 from ._settings import DEFAULT_CONSUMER_IDLE
 

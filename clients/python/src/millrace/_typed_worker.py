@@ -4,7 +4,8 @@ from collections.abc import Callable, Iterable
 from functools import partial
 
 from ._address import DEFAULT_URL, Address, Sentinel
-from ._job import Duration, Job, check, check_count, check_flag
+from ._checks import Duration, check, check_count, check_flag
+from ._job import Job
 from ._job_type import TypedHandler
 from ._policy import AttemptsUsedUp, Policy, rejecting, returning
 from ._settings import Retention, Settings

@@ -8,10 +8,11 @@ import os
 from collections.abc import Callable
 
 from ._address import DEFAULT_URL, Address, Sentinel
+from ._checks import Duration, check_count, check_timeout, milliseconds
 from ._consumer import Consumer
 from ._group import Group
 from ._handler import Handler, Runner
-from ._job import Duration, Job, check_count, check_timeout, milliseconds
+from ._job import Job
 from ._policy import Policy
 from ._results import Results
 from ._settings import Filter, Retention, Settings

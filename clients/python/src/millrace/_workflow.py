@@ -7,8 +7,8 @@ from collections.abc import Callable, Coroutine, Iterable
 from dataclasses import dataclass
 from typing import Any, Generic, NoReturn, TypeVar
 
+from ._checks import Duration, check, check_flag, check_name, check_timeout
 from ._dependencies import step_name
-from ._job import Duration, check, check_flag, check_name, check_timeout
 from ._link import run_blocking
 from ._sender import DEFAULT_TIMEOUT
 from ._typed_fields import encode_job
