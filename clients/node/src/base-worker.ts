@@ -11,6 +11,7 @@ import type { Job } from './job.js'
 import type { Lease } from './lease.js'
 import { checkCount, checkDuration } from './options.js'
 import { ForeignJob, type Policy } from './policy.js'
+import { Queue } from './queue.js'
 import { limits, Runner } from './runner.js'
 import { Telemetry } from './telemetry.js'
 import { deferred, now, within } from './time.js'
@@ -51,6 +52,7 @@ export abstract class BaseWorker extends EventEmitter<Events> {
   readonly #concurrency: number
   readonly #group: Group
   readonly #consumer: Consumer
+  readonly #queue: Queue // for job.workflow; it connects on first use
   readonly #active = new Set<Lease>() // running or waiting in a lane; each uses a slot
   readonly #lanes = new Set<Promise<void>>() // until their results are stored
   readonly #reported = new Map<string, number>()
@@ -72,8 +74,13 @@ export abstract class BaseWorker extends EventEmitter<Events> {
     this.#keepsResults = keepsResults
     this.#concurrency = checkCount('concurrency', concurrency)
     this.#group = group
-    this.#consumer = new Consumer(group, policyOf, connection, error => this.#report(error), (loss, cause) => {
-      this.#emitOnce(new Error(`${loss}: ${textOf(cause)}`, { cause }), textOf(cause))
+    const { url, sentinel, tls } = connection
+    this.#queue = new Queue(group.stream, { url, sentinel, tls, group: group.name, telemetry })
+    this.#consumer = new Consumer(group, connection, {
+      policyOf,
+      workflowOf: job => this.#queue._workflowOf(job),
+      report: error => this.#report(error),
+      warn: (loss, cause) => this.#emitOnce(new Error(`${loss}: ${textOf(cause)}`, { cause }), textOf(cause)),
     })
     this.#runner = new Runner({
       stream: group.stream,
@@ -268,6 +275,7 @@ export abstract class BaseWorker extends EventEmitter<Events> {
     this.#consumer.close()
     this.#intake.close()
     this.#runner.close()
+    void this.#queue.close() // without waiting for the calls of a handler that still runs
     if (left > 0) {
       this.#emitError(new Error(`closed with unfinished jobs (${left}), which are redelivered after ackWait`))
     }

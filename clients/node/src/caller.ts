@@ -13,6 +13,9 @@ const WINDOW_CACHE = 10_000
 /** The part of the window in which a job is resent. The rest is for the retry to be applied. */
 const RESEND_SHARE = 0.8
 
+/** Runs a call unless the queue is closed, and makes `close` wait for it. */
+export type Track = <T>(start: () => Promise<T>) => Promise<T>
+
 export interface Call<T> {
   /** Describes a write in errors. A read has none, since its outcome does not matter. */
   what?: string

@@ -7,9 +7,8 @@ import { codeOf, isFatal, isUnsupported, mayHaveRun, needsReconnect, retryPause,
 import { Feature } from './feature.js'
 import { encodeLimited } from './fields.js'
 import type { Group } from './group.js'
-import type { Job } from './job.js'
-import { type Entry, Lease } from './lease.js'
-import { AttemptsUsedUp, lastAttempt, nackOf, type Policy, returning } from './policy.js'
+import { type Entry, Lease, type LeaseHooks } from './lease.js'
+import { AttemptsUsedUp, lastAttempt, nackOf, returning } from './policy.js'
 import { type Command, ErrorReply } from './resp.js'
 import { CONSUMER_PREFIX } from './running.js'
 import { parseStatus } from './status.js'
@@ -27,8 +26,13 @@ const DENIED_PAUSE = 300_000
 /** The server's errors for an attempt whose worker has reported nothing. */
 const UNREPORTED = /^(timed out: not acknowledged|abandoned:)/
 
-/** Receives an error that costs only a result or a progress, and a description of that loss. */
-type Warn = (loss: string, error: unknown) => void
+/** What a consumer needs from its worker. */
+interface Hooks extends Omit<LeaseHooks, 'sendProgress'> {
+  /** Receives the errors of heartbeats and results. */
+  report: (error: unknown) => void
+  /** Receives an error that costs only a result or a progress, and a description of that loss. */
+  warn: (loss: string, error: unknown) => void
+}
 
 /**
  * The server side of a worker: it reads jobs, keeps them alive, and stores their results.
@@ -49,9 +53,9 @@ export class Consumer {
   /** The attempts that this worker has failed, oldest first, of jobs that have one attempt left. */
   readonly #failed = new Map<string, number>()
   readonly #group: Group
-  readonly #policyOf: (job: Job) => Policy
-  readonly #report: (error: unknown) => void
-  readonly #warn: Warn
+  readonly #leaseHooks: LeaseHooks
+  readonly #report: Hooks['report']
+  readonly #warn: Hooks['warn']
   readonly #reads: Connection
   readonly #results: Connection
   readonly #heartbeats: Connection
@@ -69,10 +73,9 @@ export class Consumer {
   #touchingArrivals = false
   #refreshing = false
 
-  /** `report` receives the errors of heartbeats and results. */
-  constructor(group: Group, policyOf: (job: Job) => Policy, options: ConnectionOptions, report: (error: unknown) => void, warn: Warn) {
+  constructor(group: Group, options: ConnectionOptions, { policyOf, workflowOf, report, warn }: Hooks) {
     this.#group = group
-    this.#policyOf = policyOf
+    this.#leaseHooks = { policyOf, workflowOf, sendProgress: lease => void this.#sendProgress(lease) }
     this.#warn = warn
     this.#report = error => {
       if (!this.#closed.signal.aborted) {
@@ -228,7 +231,7 @@ export class Consumer {
   }
 
   #hold(entry: Entry): Lease {
-    const lease = new Lease(entry, this.#policyOf, lease => void this.#sendProgress(lease))
+    const lease = new Lease(entry, this.#leaseHooks)
     if (this.#failed.get(lease.job.id) !== lease.job.attempt - 1) { // a redrive has restarted the attempts
       this.#failed.delete(lease.job.id)
     }

@@ -1,8 +1,9 @@
-// The names of a workflow's steps, and the fields that carry their outcomes. Go and Python use the same.
+// The fields that carry the outcomes of a step's dependencies. Go and Python use the same.
 import { PermanentError, textOf } from './errors.js'
 import type { Job } from './job.js'
 import { parseExact } from './json.js'
 import type { JobState } from './status.js'
+import { escapeType } from './workflow-names.js'
 
 const OUTCOME = /^(after|dropped|failed):(.*\/([^/]*)\/(\d+))$/s
 
@@ -13,16 +14,8 @@ export interface Dependency<Result = unknown> {
   state: JobState | 'blocked'
   /** Null if the step has no result, is not done, or is `dropped`. */
   result: Result | null
-  /** The step is done, but its result was not stored, or did not fit into the job. */
+  /** The step is done, but its result was not stored, had left the history, or did not fit into the job. */
   dropped: boolean
-}
-
-export function stepName(workflow: string, type: string, number: number): string {
-  return `${workflow}/${escapeType(type)}/${number}`
-}
-
-function escapeType(type: string): string {
-  return type.replaceAll('%', '%25').replaceAll('/', '%2F')
 }
 
 /** Returns a job's dependencies of one type, in the order of their steps. */
@@ -48,7 +41,8 @@ export function resultsOf<Result>(job: Pick<Job, 'fields'>, type: string): Resul
     }
     if (dropped) {
       throw new PermanentError(`dependency ${id} is done, but its result was dropped: ` +
-        'a result must be JSON of at most 64 KiB, and a job receives at most 1 MiB of results')
+        'a result must be JSON of at most 64 KiB, a job receives at most 1 MiB of results, ' +
+        'and a history that has reached its limit historyBytes drops the results that no step waits for yet')
     }
     return result as Result
   })

@@ -20,6 +20,16 @@ export class PermanentError extends Error {
   }
 }
 
+/** No step can be added, because the workflow was cancelled. A handler that throws it is not retried. */
+export class WorkflowCancelledError extends PermanentError {
+  override name = 'WorkflowCancelledError'
+
+  constructor(message?: string, options?: ErrorOptions) {
+    super(message, options)
+    markStack(this, 'never')
+  }
+}
+
 /** Thrown by a handler to retry the job after `delay` milliseconds. The attempt counts. */
 export class RetryAfter extends Error {
   override name = 'RetryAfter'
@@ -35,7 +45,7 @@ export class RetryAfter extends Error {
 
 /** An error that is posted to another thread loses its class and its properties, but not its stack. */
 function markStack(error: Error, retry: number | 'never'): void {
-  error.stack = String(error.stack).replace(/^\w*/, `${error.name} [millrace retry=${retry}]`)
+  error.stack = String(error.stack).replace(/^\w*( \[millrace retry=\w+\])?/, `${error.name} [millrace retry=${retry}]`)
 }
 
 /** Returns the retry that a handler requests, also from another thread or copy of the package. */
@@ -49,7 +59,7 @@ export function retryOf(thrown: unknown): number | 'never' | undefined {
     }
     // An uncaught error keeps its name, but Node can put the source line before its stack.
     const { name, stack = '' } = thrown as Error
-    const mark = /^(PermanentError|RetryAfter) \[millrace retry=(never|\d+)\]/m.exec(stack)
+    const mark = /^(PermanentError|WorkflowCancelledError|RetryAfter) \[millrace retry=(never|\d+)\]/m.exec(stack)
     const retry = mark && (mark.index === 0 || mark[1] === name) ? mark[2] : undefined
     return retry === 'never' || retry === undefined ? retry : Math.min(Number(retry), MAX_DELAY)
   } catch { // a handler can throw any value
@@ -104,9 +114,17 @@ export function namingKey(error: unknown, key: string): unknown {
   return new Error(`${textOf(error)}: key "${key}" is not a stream; use another name`, { cause: error })
 }
 
-/** Reports whether the server, or the feature level of its cluster, lacks an option. SAMETYPE's error quotes any name. */
+/**
+ * Reports whether the server, or the feature level of its cluster, lacks a command or an option.
+ * The errors about a name or a workflow are excluded, because they quote the program's own text.
+ */
 export function isUnsupported(error: unknown): boolean {
-  return /^ERR (?!the name ).*(syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))
+  return /^ERR (?!the name |workflow ').*(unknown command|syntax error|requires Millrace|is not available yet|becomes available)/.test(textOf(error))
+}
+
+/** Returns the advice for a feature that the server lacks. */
+export function needsUpgrade(version: string, level: number): string {
+  return `needs Millrace ${version} or later, at feature level ${level}: upgrade the server, and run millrace cluster upgrade`
 }
 
 /** Throws the error, unless it means that the stream or the group does not exist. */
@@ -133,6 +151,11 @@ export function isOutage(error: unknown): boolean {
   return error instanceof ConnectionError ||
     ['UNCERTAIN', 'CLUSTERDOWN', 'LOADING', 'TRYAGAIN'].includes(codeOf(error)) ||
     textOf(error).startsWith('ERR max number of clients')
+}
+
+/** Reports whether an error only interrupts a wait, which can then continue. */
+export function interruptsWait(error: unknown): boolean {
+  return isOutage(error) || codeOf(error) === 'UNBLOCKED'
 }
 
 /** Reports whether another node may accept the command that got this error reply. */

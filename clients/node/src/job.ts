@@ -1,3 +1,5 @@
+import type { Workflow } from './workflow.js'
+
 /** One delivery of a stream entry. */
 export interface Job {
   /** The entry ID. It is the same in every attempt. */
@@ -15,6 +17,12 @@ export interface Job {
    * most 1 KiB. It is sent in the background, and a later value replaces one that is still waiting.
    */
   readonly progress: (value: unknown) => void
+  /**
+   * Returns the workflow that this job continues: the one of which it is a step, or else one of its
+   * own. Its steps go to the job's queue, and a retry that builds the same steps adds none twice.
+   * Every call in one attempt returns the same value. It needs feature level 10.
+   */
+  readonly workflow: () => Promise<Workflow>
 }
 
 /** What parseTypedJob calls for a job's fields. A member of the job would keep it from being posted to a thread. */

@@ -3,11 +3,19 @@ import { type Job, parseHooks } from './job.js'
 import type { Policy } from './policy.js'
 import { pairs } from './resp.js'
 import { now } from './time.js'
+import type { Workflow } from './workflow.js'
 
 const MAX_PROGRESS = 1 << 10
 
 /** An entry in the reply to XREADGROUP with CLAIM. */
 export type Entry = [id: Buffer, fields: Buffer[] | null, idle: number, earlierDeliveries: number]
+
+/** What the worker does for its leases. */
+export interface LeaseHooks {
+  policyOf: (job: Job) => Policy
+  workflowOf: (job: Job) => Promise<Workflow>
+  sendProgress: (lease: Lease) => void
+}
 
 class Delivery implements Job {
   /** Node creates a signal on first use, which is slow. So would be a getter for each job. */
@@ -19,8 +27,11 @@ class Delivery implements Job {
   declare readonly signal: AbortSignal
   readonly #abort: AbortController
   readonly #progress: Job['progress']
+  readonly #workflowOf: LeaseHooks['workflowOf']
+  #workflow?: Promise<Workflow>
 
-  constructor([id, flat, , earlierDeliveries]: Entry, abort: AbortController, progress: Job['progress']) {
+  constructor(entry: Entry, abort: AbortController, progress: Job['progress'], workflowOf: LeaseHooks['workflowOf']) {
+    const [id, flat, , earlierDeliveries] = entry
     this.id = id.toString()
     this.raw = pairs(flat ?? [])
     // Unlike an assignment, fromEntries makes __proto__ an ordinary field.
@@ -28,12 +39,20 @@ class Delivery implements Job {
     this.attempt = Number(earlierDeliveries) + 1
     this.#abort = abort
     this.#progress = progress
+    this.#workflowOf = workflowOf
     Object.defineProperty(this, 'signal', Delivery.#signal)
   }
 
   /** Not an own property, because a job with a function could not be posted to a thread. */
   get progress(): Job['progress'] {
     return this.#progress
+  }
+
+  get workflow(): Job['workflow'] {
+    return () => this.#workflow ??= this.#workflowOf(this).catch((error: unknown) => {
+      this.#workflow = undefined // the next call looks it up again
+      throw error
+    })
   }
 }
 
@@ -61,14 +80,15 @@ export class Lease {
   progress?: string | Buffer
   readonly #abort = new AbortController()
 
-  constructor(entry: Entry, policyOf: (job: Job) => Policy, sendProgress: (lease: Lease) => void) {
-    this.job = new Delivery(entry, this.#abort, value => {
+  constructor(entry: Entry, { policyOf, workflowOf, sendProgress }: LeaseHooks) {
+    const progress = (value: unknown) => {
       const sending = this.progress !== undefined
       this.progress = encodeLimited('the progress', value, MAX_PROGRESS)
       if (!sending) {
         sendProgress(this)
       }
-    })
+    }
+    this.job = new Delivery(entry, this.#abort, progress, workflowOf)
     this.policy = policyOf(this.job)
   }
 

@@ -1,55 +1,45 @@
-import { Caller } from './caller.js'
-import { Connection, type ConnectionOptions } from './connection.js'
-import { codeOf, ignoreMissing, isOutage, isUnsupported, namingKey, PermanentError, textOf, TimeoutError } from './errors.js'
+import type { Caller } from './caller.js'
+import { ignoreMissing, interruptsWait, isUnsupported, namingKey, PermanentError, textOf } from './errors.js'
 import { HistoryCheck } from './history.js'
 import { Pace } from './pace.js'
+import type { Command } from './resp.js'
 import {
-  type Counts, isEntryId, JobFailedError, type JobStatus, NoHistoryError, parseCounts, parseStatus, rawResultOf,
-  ResultDroppedError,
+  type Counts, isEntryId, JobFailedError, type JobStatus, JobUnknownError, NoHistoryError, parseCounts, parseStatus,
+  rawResultOf, ResultDroppedError,
 } from './status.js'
-import { now, pause, within } from './time.js'
+import { now, pause } from './time.js'
+import type { Wait, WaitOptions, Waits } from './waits.js'
 
-/** This many waits block on a connection of their own. The others poll on a shared one. */
-const BLOCKING = 4
-// In milliseconds.
-const BLOCK = 2000
-const POLLS_NAMES_FOR = 60_000 // after the server has rejected BLOCK with NAME
-const FIRST_POLL = 10
-const LONGEST_POLL = 500
-const POLLS_PER_MS = 5 // of all waits together
+/** For how many milliseconds waits poll after the server has rejected BLOCK with NAME. */
+const POLLS_NAMES_FOR = 60_000
 
 const ACTIVE = ['waiting', 'running', 'retrying']
 
-/** Reads the states of jobs and waits for results, on other connections than those that add jobs. */
+/** Reads the states of jobs, and waits for results. */
 export class Lookups {
-  readonly caller: Caller
+  readonly #caller: Caller
   readonly #stream: string
   readonly #group: string
-  readonly #blocking: Connection[]
-  readonly #free: Connection[]
+  readonly #waits: Waits
   readonly #history: HistoryCheck
   readonly #pace = new Pace()
-  readonly #waits = new Set<AbortController>()
-  /** The waits of each signal share one listener, because Node warns about more than ten. */
-  readonly #signals = new Map<AbortSignal, { waits: Set<AbortController>, abort: () => void }>()
   #pollsNamesUntil = 0
 
-  constructor(stream: string, group: string, options: ConnectionOptions) {
-    this.#stream = stream
+  constructor(caller: Caller, group: string, waits: Waits) {
+    this.#caller = caller
+    this.#stream = caller.stream
     this.#group = group
-    this.caller = new Caller(stream, new Connection(options))
-    this.#history = new HistoryCheck(this.caller.connection, stream, group)
-    this.#blocking = Array.from({ length: BLOCKING }, () => new Connection(options))
-    this.#free = [...this.#blocking]
+    this.#waits = waits
+    this.#history = new HistoryCheck(caller.connection, caller.stream, group)
   }
 
   async counts(): Promise<Counts> {
-    const reply = await this.caller.read<unknown[]>(['XQ.INFO', this.#stream]).catch(ignoreMissing)
+    const reply = await this.#caller.read<unknown[]>(['XQ.INFO', this.#stream]).catch(ignoreMissing)
     return parseCounts(reply ?? [], this.#group)
   }
 
   async job(id: string): Promise<JobStatus> {
-    const { reply } = await this.caller.call({ send: () => this.#find(id) })
+    const { reply } = await this.#caller.call({ send: () => this.#find(id) })
     if (reply?.state === 'scheduled' && reply.id !== null) { // this group is missing, and another has received the job
       return { ...parseStatus([]), id: reply.id }
     }
@@ -57,66 +47,35 @@ export class Lookups {
   }
 
   /** Throws if `type` is given, and the job has another. */
-  async result(id: string, timeout: number, signal?: AbortSignal, type?: string): Promise<Buffer | null> {
-    signal?.throwIfAborted()
-    const wait = new AbortController()
-    const unfollow = signal && this.#follow(signal, wait)
-    let latest = 'the server has not replied'
-    this.#waits.add(wait)
-    try {
-      const finished = this.#awaitEnd(id, type, wait.signal, text => { latest = text }).then(async job => {
-        if (job.state === 'unknown' && await this.#history.isMissing()) {
-          throw this.#noHistory(id)
-        }
-        return job
-      })
-      if (!await within(timeout, finished, wait.signal)) {
-        wait.signal.throwIfAborted()
-        throw new TimeoutError(`queue "${this.#stream}": timed out after ${timeout} ms waiting for job ${id}: ${latest}`)
+  async result(id: string, options: WaitOptions, type?: string): Promise<Buffer | null> {
+    const ended = await this.#waits.run(`job ${id}`, options, async wait => {
+      const job = await this.#awaitEnd(id, type, wait)
+      if (job.state === 'unknown' && await this.#history.isMissing()) {
+        throw this.#noHistory(id)
       }
-      return this.#resultOf(id, await finished)
-    } finally {
-      wait.abort('ended')
-      this.#waits.delete(wait)
-      unfollow?.()
-    }
-  }
-
-  /** Rejects the waits with this error, and closes the connections. */
-  close(error: Error): void {
-    this.#waits.forEach(wait => wait.abort(error))
-    this.#blocking.forEach(connection => connection.close())
-    this.caller.connection.close()
-  }
-
-  #follow(signal: AbortSignal, wait: AbortController): () => void {
-    const waits = this.#signals.get(signal)?.waits ?? new Set()
-    const abort = this.#signals.get(signal)?.abort ?? (() => waits.forEach(wait => wait.abort(signal.reason)))
-    this.#signals.set(signal, { waits: waits.add(wait), abort })
-    signal.addEventListener('abort', abort)
-    return () => {
-      waits.delete(wait)
-      if (waits.size === 0) {
-        signal.removeEventListener('abort', abort)
-        this.#signals.delete(signal)
-      }
-    }
+      return job
+    })
+    return this.#resultOf(id, ended)
   }
 
   #resultOf(id: string, job: JobStatus): Buffer | null {
+    const subject = `queue "${this.#stream}": job ${id}`
     if (job.resultDropped) {
-      throw new ResultDroppedError(`queue "${this.#stream}": job ${id} is done, but its result was not stored: see the worker's log`, job)
+      throw new ResultDroppedError(`${subject} is done, but its result was dropped: either the worker could not store it, ` +
+        'and has logged why, or the history has reached its limit historyBytes', job)
     }
     if (job.state === 'done') {
       return rawResultOf(job)
     }
     if (job.blockedBy !== null) {
-      throw new JobFailedError(`queue "${this.#stream}": job ${id} is blocked: its dependency ${job.blockedBy} has failed`, job)
+      throw new JobFailedError(`${subject} is blocked: its dependency ${job.blockedBy} has failed`, job)
     }
-    const unknown = 'the group has no record of it: the ID is wrong, its schedule was cancelled, ' +
-      'the queue was deleted, or the option history does not cover when it finished'
-    const reason = job.state === 'unknown' ? unknown : job.error?.split('\n')[0]
-    throw new JobFailedError(`queue "${this.#stream}": job ${id} is ${job.state}${reason ? `: ${reason}` : ''}`, job)
+    if (job.state === 'unknown') {
+      throw new JobUnknownError(`${subject} is unknown: it never existed or was forgotten, and may have succeeded; the ID is wrong, ` +
+        'its schedule was cancelled, the queue was deleted, or the option history or historyBytes no longer covers it', job)
+    }
+    const reason = job.error?.split('\n')[0]
+    throw new JobFailedError(`${subject} is ${job.state}${reason ? `: ${reason}` : ''}`, job)
   }
 
   #checkType(id: string, job: JobStatus | undefined, type: string | undefined): void {
@@ -131,10 +90,11 @@ export class Lookups {
       `group "${this.#group}" keeps no finished jobs: give its workers the option history`)
   }
 
-  /** Returns the final status. `note` receives the reason for each wait. */
-  async #awaitEnd(id: string, type: string | undefined, signal: AbortSignal, note: (text: string) => void): Promise<JobStatus> {
+  /** Returns the final status. */
+  async #awaitEnd(id: string, type: string | undefined, wait: Wait): Promise<JobStatus> {
+    const { signal } = wait
     const seen = { queue: false, job: false }
-    for (let delay = FIRST_POLL; ; delay = Math.min(delay * 1.5, LONGEST_POLL)) {
+    for (;;) {
       signal.throwIfAborted()
       let job: JobStatus | undefined
       try {
@@ -147,7 +107,7 @@ export class Lookups {
         }
         seen.queue = hasQueue
         seen.job = isKnown
-        note(job && hasQueue ? `it is ${job.state}` : `no worker has set up the group "${this.#group}"`)
+        wait.reason = job && hasQueue ? `it is ${job.state}` : `no worker has set up the group "${this.#group}"`
         while (hasQueue && job && isUnfinished(job) && !signal.aborted) {
           if (await this.#history.isMissingIfDue()) {
             throw this.#noHistory(id)
@@ -156,7 +116,7 @@ export class Lookups {
             break
           }
           id = job.id ?? id
-          note(`it is ${job.state}`)
+          wait.reason = `it is ${job.state}`
           job = await this.#block(id, job)
           this.#checkType(id, job, type)
         }
@@ -165,41 +125,38 @@ export class Lookups {
         }
         id = job?.redrivenAs ?? (isKnown ? job?.id : null) ?? id
       } catch (error) {
-        if (!isOutage(error) && codeOf(error) !== 'UNBLOCKED') {
+        if (!interruptsWait(error)) {
           throw namingKey(error, this.#stream)
         }
-        note(textOf(error))
+        wait.reason = textOf(error)
       }
       if (job?.state === 'scheduled') {
-        delay = FIRST_POLL
+        wait.resetDelay()
         await pause(this.#pace.pause(job.due ?? 0), signal)
       } else {
-        await pause(Math.max(delay, this.#waits.size / POLLS_PER_MS), signal)
+        await this.#waits.pause(wait)
       }
     }
   }
 
-  /** A job can be scheduled for days, so such waits leave one connection to the others. */
+  /** A job without an entry can be scheduled for days. */
   #canBlock(job: JobStatus): boolean {
-    return job.id === null ? this.#free.length > 1 && now() >= this.#pollsNamesUntil : this.#free.length > 0
+    return job.id === null ? this.#waits.canBlockLong && now() >= this.#pollsNamesUntil : this.#waits.canBlock
   }
 
   /** Returns the next status of a job, or the same if the server cannot block for it. */
   async #block(id: string, job: JobStatus): Promise<JobStatus | undefined> {
-    const connection = this.#free.pop() as Connection
     const selector = job.id === null ? ['NAME', id] : [id]
     // The name of a recurring schedule moves on to its next job, so the wait must learn the ID of this one.
     const since = job.id === null && job.due !== null ? ['SINCE', String(job.revision)] : []
     try {
-      return await this.#ask([...selector, 'BLOCK', String(BLOCK), ...since], connection)
+      return await this.#ask(selector, command => this.#waits.block(command, since))
     } catch (error) {
       if (job.id !== null || !cannotBlockByName(error)) {
         throw error
       }
       this.#pollsNamesUntil = now() + POLLS_NAMES_FOR
       return job
-    } finally {
-      this.#free.push(connection)
     }
   }
 
@@ -214,9 +171,9 @@ export class Lookups {
   }
 
   /** Returns undefined if the stream is missing, or without ORNEW, until a worker has set up the group. */
-  async #ask(words: string[], connection = this.caller.connection): Promise<JobStatus | undefined> {
+  async #ask(words: string[], send = (command: Command) => this.#caller.connection.send<unknown[]>(command)): Promise<JobStatus | undefined> {
     try {
-      return parseStatus(await connection.send(['XQ.JOB', this.#stream, this.#group, ...words]))
+      return parseStatus(await send(['XQ.JOB', this.#stream, this.#group, ...words]))
     } catch (error) {
       return textOf(error).startsWith('ERR the group is not a work queue') ? undefined : ignoreMissing(error)
     }

@@ -1,4 +1,4 @@
-import type { Caller } from './caller.js'
+import type { Caller, Track } from './caller.js'
 import { ignoreMissing, ignoreRejection, textOf, TimeoutError } from './errors.js'
 import { describeTopicKey, type GroupInfo, parseGroupInfo } from './group-info.js'
 import { field } from './resp.js'
@@ -19,14 +19,13 @@ const FAIR = 'FAIRBY tenant'
 export class Preflight {
   readonly #caller: Caller
   readonly #group: string
-  readonly #track: <T>(start: () => Promise<T>) => Promise<T>
+  readonly #track: Track
   #turn: Promise<unknown> = Promise.resolve() // the end of the latest check
   #cached?: { info: GroupInfo, expires: number }
   #fairness?: { isFair: boolean, expires: number }
   #uniqueExpires = 0
 
-  /** `track` runs a call unless the queue is closed. */
-  constructor(caller: Caller, group: string, track: <T>(start: () => Promise<T>) => Promise<T>) {
+  constructor(caller: Caller, group: string, track: Track) {
     this.#caller = caller
     this.#group = group
     this.#track = track

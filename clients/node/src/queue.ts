@@ -1,17 +1,22 @@
+import { randomUUID } from 'node:crypto'
 import { Bulk } from './bulk.js'
-import { CALL_TIMEOUT, Caller } from './caller.js'
+import { CALL_TIMEOUT, Caller, type Track } from './caller.js'
 import { Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
-import { codeOf, isUnsupported } from './errors.js'
 import { encodeFields } from './fields.js'
+import { originOfJob } from './job-workflow.js'
+import type { Job } from './job.js'
 import { Lookups } from './lookups.js'
 import { check, checkDelay, checkDuration, checkFlag, checkKeys, checkName, checkTimeout, JOB_TYPE } from './options.js'
 import { Preflight } from './preflight.js'
 import { Producer } from './producer.js'
-import { currentTenant } from './running.js'
+import { currentJob, currentTenant } from './running.js'
 import { type Counts, isEntryId, type JobStatus } from './status.js'
 import { Telemetry } from './telemetry.js'
-import { now, timeUntil } from './time.js'
-import { transact } from './transaction.js'
+import { now } from './time.js'
+import { type WaitOptions, Waits } from './waits.js'
+import { WorkflowAdder } from './workflow-adder.js'
+import { type Origin, qualifiedId } from './workflow-names.js'
+import { WorkflowOperations } from './workflow-operations.js'
 import { type NewStep, Workflow } from './workflow.js'
 
 export interface QueueOptions extends ConnectionOptions {
@@ -53,12 +58,7 @@ export interface AddManyOptions<Fields> {
   timeout?: number
 }
 
-export interface ResultOptions {
-  /** Throws TimeoutError after this many milliseconds. Default: no limit. */
-  timeout?: number
-  /** Ends the wait, but not the job. */
-  signal?: AbortSignal
-}
+export type ResultOptions = WaitOptions
 
 /** Adds jobs to a stream or a topic, and follows them. It connects on first use. */
 export class Queue {
@@ -66,24 +66,32 @@ export class Queue {
   /** @internal For addTypedJob. */
   readonly _preflight: Preflight
   readonly #group: string
-  readonly #connection: Connection
   readonly #caller: Caller
+  readonly #reader: Caller // on a connection of its own, so that lookups and adds do not delay each other
+  readonly #waits: Waits
   readonly #lookups: Lookups
   readonly #telemetry?: Telemetry
   readonly #producer: Producer
+  readonly #operations: WorkflowOperations
+  readonly #adder: WorkflowAdder
   readonly #calls = new Set<Promise<unknown>>()
   #closed?: Error
 
   constructor(name: string, options: QueueOptions = {}) {
     checkKeys('Queue', options, [...CONNECTION_OPTIONS, 'group', 'telemetry'])
     this.name = checkName('the name of the queue', name)
-    this.#connection = new Connection(options)
-    this.#caller = new Caller(name, this.#connection)
+    this.#caller = new Caller(name, new Connection(options))
+    this.#reader = new Caller(name, new Connection(options))
+    this.#waits = new Waits(name, options)
     this.#group = checkName('group', options.group ?? 'workers')
-    this.#lookups = new Lookups(name, this.#group, options)
+    this.#lookups = new Lookups(this.#reader, this.#group, this.#waits)
     this.#producer = new Producer(this.#caller, this.#group)
     this.#telemetry = Telemetry.ifEnabled(options.telemetry, name)
-    this._preflight = new Preflight(this.#lookups.caller, this.#group, start => this.#track(start))
+
+    const track: Track = start => this.#track(start)
+    this._preflight = new Preflight(this.#reader, this.#group, track)
+    this.#operations = new WorkflowOperations(this.#reader, this.#waits, track)
+    this.#adder = new WorkflowAdder(this.#caller, this.#group, this._preflight, this.#operations)
   }
 
   /**
@@ -116,16 +124,20 @@ export class Queue {
   }
 
   /**
-   * Begins a workflow, by default with a random ID. In a handler, pass the ID of its job, so that a
-   * retry adds no step twice. In a fair queue, the steps then inherit the tenant of that job.
+   * Returns the workflow with this ID, by default a random one, to add steps or to follow it. It sends nothing.
+   *
+   * A handler uses `job.workflow` for its own queue. For another queue, it passes `job.id`, so that a
+   * retry adds no step twice; the workflow's `id` then also names the job's queue and group.
+   * In a fair queue, a handler's steps inherit the tenant of its job.
    */
-  workflow(id?: string): Workflow {
-    const tenant = currentTenant()
-    const workflow: Workflow = new Workflow(id, (steps, timeout) => {
-      const add = (trace?: object) => this.#addSteps(`workflow "${workflow.id}"`, steps, tenant, timeout, trace)
-      return this.#track(() => this.#telemetry?.send(add, () => steps.length) ?? add())
-    })
-    return workflow
+  workflow(id: string = randomUUID()): Workflow {
+    return this.#newWorkflow({ workflow: this.#workflowId(checkName('the ID of the workflow', id)) }, currentTenant())
+  }
+
+  /** @internal For `job.workflow`. */
+  async _workflowOf({ id, fields }: Job): Promise<Workflow> {
+    const origin = await this.#track(() => originOfJob(this.#reader, this.#group, id))
+    return this.#newWorkflow(origin, fields.tenant || undefined)
   }
 
   /** Returns the status of a job, by the ID or name that `add` has returned. */
@@ -135,8 +147,9 @@ export class Queue {
 
   /**
    * Waits until a job is done, also through outages, and returns its result, or null if it has none.
-   * Throws JobFailedError if the job ends otherwise or is blocked, ResultDroppedError if its result was
-   * not stored, and NoHistoryError if the workers lack the option `history`.
+   * Throws JobFailedError if the job ends otherwise or is blocked, or its subclass JobUnknownError if the
+   * group has no record of it. Throws ResultDroppedError if the result is gone, and NoHistoryError
+   * if the workers lack the option `history`.
    */
   result(id: string, options?: ResultOptions & { raw?: false }): Promise<string | null>
   /** With `raw`, it returns the result's bytes, which need not be valid UTF-8. */
@@ -146,7 +159,7 @@ export class Queue {
     const raw = checkFlag('raw', options.raw)
     this.#checkOpen()
     const timeout = checkTimeout(options.timeout ?? Infinity)
-    const result = await this.#lookups.result(checkName('id', id), timeout, options.signal, typeOf(options))
+    const result = await this.#lookups.result(checkName('id', id), { timeout, signal: options.signal }, typeOf(options))
     return raw ? result : result?.toString() ?? null
   }
 
@@ -168,12 +181,13 @@ export class Queue {
     return this.#track(() => this.#abort(checkName('id', id)))
   }
 
-  /** Waits for the calls in progress, rejects the waits of `result`, and closes the connections. */
+  /** Waits for the calls in progress, rejects the waits for jobs and workflows, and closes the connections. */
   async close(): Promise<void> {
     this.#closed ??= new Error(`queue "${this.name}" is closed`)
     await Promise.allSettled(this.#calls)
-    this.#lookups.close(this.#closed)
-    this.#connection.close()
+    this.#waits.close(this.#closed)
+    this.#reader.connection.close()
+    this.#caller.connection.close()
   }
 
   #add(fields: object, options: AddOptions, trace?: object): Promise<string> {
@@ -190,33 +204,23 @@ export class Queue {
     return this.#producer.add(id, delay, { type, entry: encodeFields(fields, trace), deadline })
   }
 
-  async #addSteps(what: string, steps: NewStep[], tenant: string | undefined, timeout: number, trace?: object): Promise<void> {
-    const deadline = now() + timeout
-    for (const option of ['key', 'priority', 'tenant'] as const) {
-      const step = steps.find(step => step.needs[option] !== undefined)
-      if (step) {
-        await this._preflight.run(step.needs, timeUntil(deadline))
-      }
+  /** `tenant` is that of the job whose handler builds the steps. */
+  #newWorkflow(origin: Origin, tenant: string | undefined): Workflow {
+    const send = (steps: NewStep[], timeout: number) => {
+      const add = (trace?: object) => this.#adder.add({ workflow: origin.workflow, steps, tenant }, timeout, trace)
+      return this.#track(() => this.#telemetry?.send(add, () => steps.length) ?? add())
     }
-    const isFair = tenant !== undefined && await this._preflight.isFair(timeUntil(deadline))
-    const completed = isFair ? steps.map(step => inheriting(step, tenant)) : steps
+    return new Workflow(origin, send, this.#operations)
+  }
 
-    const commands = completed.map(({ name, after, always, fields }) => [
-      'XQ.SCHEDULE', this.name, name, 'AFTER', this.#group, String(after.length), ...after,
-      ...always ? ['ALWAYS'] : [], '*', ...encodeFields(fields, trace),
-    ])
-    try {
-      await transact(this.#caller, what, commands, deadline)
-    } catch (cause) {
-      if (isUnsupported(cause)) {
-        throw new Error(`queue "${this.name}": ${what} needs Millrace 0.9.0 or later, at feature level 9: ` +
-          'upgrade the server, and run millrace cluster upgrade', { cause })
-      }
-      if (codeOf(cause) === 'CROSSSLOT') { // the steps belong to several shards
-        throw new Error(`queue "${this.name}": ${what} is not supported on a topic: use a plain stream`, { cause })
-      }
-      throw cause
+  /** The ID of the current job is qualified outside its queue and group, where another job can have it too. */
+  #workflowId(id: string): string {
+    const job = currentJob()
+    if (job?.id !== id) {
+      return id
     }
+    const isOwn = job.stream === this.name && job.group === this.#group
+    return isOwn ? id : qualifiedId(job.stream, job.group, id)
   }
 
   async #cancel(name: string): Promise<boolean> {
@@ -281,12 +285,6 @@ export class Queue {
       this.#calls.delete(call)
     }
   }
-}
-
-/** Gives a step the tenant of the handler's job, unless it has a tenant or another order of its own. */
-function inheriting(step: NewStep, tenant: string): NewStep {
-  const hasOwn = Object.values(step.needs).some(value => value !== undefined)
-  return hasOwn ? step : { ...step, fields: { ...step.fields, tenant } }
 }
 
 function typeOf(options?: object & { [JOB_TYPE]?: string }): string | undefined {

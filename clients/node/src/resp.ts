@@ -66,3 +66,32 @@ export function pairs<T>(flat: T[]): [T, T][] {
 export function field(reply: unknown[], name: string): unknown {
   return pairs(reply).find(([key]) => String(key) === name)?.[1]
 }
+
+/** A reply that lists names and values. A value that is missing reads as null. */
+export class ReplyMap {
+  readonly #values: Map<string, unknown>
+
+  constructor(reply: unknown[]) {
+    this.#values = new Map(pairs(reply).map(([name, value]) => [String(name), value]))
+  }
+
+  has(name: string): boolean {
+    return this.#values.has(name)
+  }
+
+  bytes(name: string): Buffer | null {
+    return this.#values.get(name) as Buffer | null ?? null
+  }
+
+  text(name: string): string | null {
+    return this.bytes(name)?.toString() ?? null
+  }
+
+  number(name: string): number | null {
+    return this.#values.get(name) as number | null ?? null
+  }
+
+  list(name: string): unknown[] {
+    return this.#values.get(name) as unknown[] | null ?? []
+  }
+}

@@ -1,5 +1,5 @@
 // The replies of XQ.JOB and XQ.INFO.
-import { field, pairs } from './resp.js'
+import { field, ReplyMap } from './resp.js'
 
 export type JobState =
   'scheduled' | 'waiting' | 'running' | 'retrying' | 'parked' | 'done' | 'dead' | 'cancelled' | 'unknown'
@@ -9,6 +9,10 @@ export interface JobStatus {
   /** The entry ID. A scheduled job has none yet. */
   id: string | null
   state: JobState
+  /** The name of the job's schedule, or the ID of its step. */
+  name: string | null
+  /** For a step, the ID of its workflow. */
+  workflow: string | null
   /** The job's field `type`. It needs `history`, and is known from the first delivery on. */
   type: string | null
   attempts: number | null
@@ -21,7 +25,7 @@ export interface JobStatus {
   error: string | null
   progress: string | null
   result: string | null
-  /** The job is done, but its result could not be stored, usually because it was too large. */
+  /** The job is done, but its worker could not store the result, or the history has dropped it. */
   resultDropped: boolean
   /** The ID of the dead letter. */
   deadId: string | null
@@ -60,7 +64,12 @@ export class JobFailedError extends Error {
   }
 }
 
-/** The awaited job is done, but its result was not stored, usually because it was too large. */
+/** The awaited job never existed, or the group has forgotten it. It may have succeeded. */
+export class JobUnknownError extends JobFailedError {
+  override name = 'JobUnknownError'
+}
+
+/** The awaited job is done, but its worker could not store the result, or the history has dropped it. */
 export class ResultDroppedError extends Error {
   override name = 'ResultDroppedError'
 
@@ -88,29 +97,29 @@ export function rawResultOf(job: JobStatus): Buffer | null {
 
 /** An empty reply stands for an unknown job. */
 export function parseStatus(reply: unknown[]): JobStatus {
-  const values = new Map(pairs(reply).map(([name, value]) => [String(name), value]))
-  const text = (name: string) => (values.get(name) as Buffer | null)?.toString() ?? null
-  const number = (name: string) => values.get(name) as number | null ?? null
+  const values = new ReplyMap(reply)
   const job: JobStatus = {
-    id: text('id'),
-    state: text('state') as JobState | null ?? 'unknown',
-    type: text('type'),
-    attempts: number('attempts'),
-    consumer: text('consumer'),
-    due: number('due'),
-    started: number('started'),
-    finished: number('finished'),
-    error: text('error'),
-    progress: text('progress'),
-    result: text('result'),
-    resultDropped: number('result-dropped') === 1,
-    deadId: text('dead-id'),
-    redrivenAs: text('redriven-as'),
-    revision: text('revision'),
-    remaining: number('remaining'),
-    blockedBy: text('blocked-by'),
+    id: values.text('id'),
+    state: values.text('state') as JobState | null ?? 'unknown',
+    name: values.text('name'),
+    workflow: values.text('workflow'),
+    type: values.text('type'),
+    attempts: values.number('attempts'),
+    consumer: values.text('consumer'),
+    due: values.number('due'),
+    started: values.number('started'),
+    finished: values.number('finished'),
+    error: values.text('error'),
+    progress: values.text('progress'),
+    result: values.text('result'),
+    resultDropped: values.number('result-dropped') === 1,
+    deadId: values.text('dead-id'),
+    redrivenAs: values.text('redriven-as'),
+    revision: values.text('revision'),
+    remaining: values.number('remaining'),
+    blockedBy: values.text('blocked-by'),
   }
-  rawResults.set(job, values.get('result') as Buffer | null)
+  rawResults.set(job, values.bytes('result'))
   return job
 }
 

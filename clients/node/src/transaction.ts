@@ -8,8 +8,8 @@ import { timeUntil } from './time.js'
 const MULTI = encode(['MULTI'])
 const EXEC = encode(['EXEC'])
 
-/** Runs idempotent commands in MULTI, also through an outage. Throws the first error of any of them. */
-export async function transact(caller: Caller, what: string, commands: Command[], deadline: number): Promise<void> {
+/** Runs idempotent commands in MULTI, also through an outage. Returns their replies, or throws the first error. */
+export async function transact(caller: Caller, what: string, commands: Command[], deadline: number): Promise<unknown[]> {
   const sender = (commands: Command[]) => {
     const payload = join([MULTI, ...commands.map(encode), EXEC])
     return (ticket: Ticket) => caller.connection.exchange(payload, commands.length + 2, ticket).then(checkReplies)
@@ -19,13 +19,16 @@ export async function transact(caller: Caller, what: string, commands: Command[]
   } catch (cause) {
     throw codeOf(cause) === 'NOPERM' ? new Error(`${textOf(cause)}: ${what} needs +multi and +exec`, { cause }) : cause
   }
-  await caller.call({ what, timeout: timeUntil(deadline), send: sender(commands) })
+  const { reply } = await caller.call({ what, timeout: timeUntil(deadline), send: sender(commands) })
+  return reply
 }
 
-function checkReplies(replies: unknown[]): void {
+/** Returns the reply of EXEC. */
+function checkReplies(replies: unknown[]): unknown[] {
   const errors = replies.flat().filter(reply => reply instanceof ErrorReply)
   const error = errors.find(mayHaveRun) ?? errors.at(0)
   if (error) {
     throw new ErrorReply(error.message.replace(/^EXECABORT .*? because of: /, ''))
   }
+  return replies.at(-1) as unknown[]
 }

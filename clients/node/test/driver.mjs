@@ -5,8 +5,9 @@ import { existsSync, readFileSync, writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
-  encodeResult, JobFailedError, JobType, NoHistoryError, parseTypedJob, PermanentError, Queue, ResultDroppedError,
-  RetryAfter, typedResult, TypedWorker, UnknownOutcomeError, Worker,
+  encodeResult, JobFailedError, JobType, JobUnknownError, NoHistoryError, parseTypedJob, PermanentError, Queue,
+  ResultDroppedError, RetryAfter, typedResult, TypedWorker, UnknownOutcomeError, UnknownWorkflowError, Worker,
+  WorkflowCancelledError,
 } from 'millrace'
 
 /** Writes a line at once, so that it survives a SIGKILL. */
@@ -24,8 +25,9 @@ async function waitForFile(job, signal) {
   }
 }
 
-/** The queue of a worker, to which its handlers add jobs. */
+// The queues to which the handlers of a worker add jobs.
 let ownQueue
+let partsQueue
 
 /** Calls a function outside the context of any handler. */
 const detached = AsyncLocalStorage.snapshot()
@@ -72,19 +74,37 @@ async function handle(job) {
   return action === 'result' ? job.fields.text.repeat(job.fields.times ?? 1) : undefined
 }
 
-async function fanOut(count, job) {
-  const flow = ownQueue.workflow(job.id)
+/** Adds a workflow with the job's ID, and fails the first attempt. */
+async function fanOut(queue, count, job) {
+  const flow = queue.workflow(job.id)
   const after = Array.from({ length: count }, (_, n) => flow.step(new JobType('echo'), n))
   const last = flow.step(new JobType('results/%'), 'echo', { after })
   await flow.add()
   if (job.attempt === 1) {
     throw new Error('boom')
   }
-  return last.id
+  return { flow, last }
+}
+
+async function continueWorkflow(count, job) {
+  const first = await job.workflow()
+  const after = Array.from({ length: count }, (_, n) => first.step(new JobType('echo'), n))
+  await first.add()
+
+  const second = await job.workflow()
+  second.step(new JobType('echo'), count, { after })
+  await second.add()
+
+  if (count % 2 === 1 && job.attempt === 1) {
+    throw new Error('boom')
+  }
+  return second.id
 }
 
 const typedHandlers = {
-  'fan-out': fanOut,
+  'fan-out': async (count, job) => (await fanOut(ownQueue, count, job)).last.id,
+  'fan-out-to': async (count, job) => (await fanOut(partsQueue, count, job)).flow.id,
+  continue: continueWorkflow,
   'results/%': (type, job) => new JobType(type).results(job),
   outcomes: (type, job) => new JobType(type).dependencies(job).map(({ id, state, result, dropped }) => [id, state, result, dropped]),
   echo: data => data,
@@ -148,6 +168,7 @@ function newWorker(settings) {
 async function work(settings) {
   const worker = newWorker(settings)
   ownQueue = new Queue(settings.stream, commonOptions(settings))
+  partsQueue = new Queue(`${settings.stream}.parts`, commonOptions(settings))
   let signals = 0
   for (const signal of ['SIGTERM', 'SIGINT']) {
     process.on(signal, () => worker.close(signals++ ? 0 : settings.drainMs))
@@ -164,14 +185,31 @@ function* numbered(count) {
   }
 }
 
+const ENDS = [
+  [ResultDroppedError, '!dropped'],
+  [NoHistoryError, '!no history'],
+  [JobUnknownError, '!unknown'],
+  [UnknownWorkflowError, '!unknown-workflow'],
+  [WorkflowCancelledError, '!workflow-cancelled'],
+]
+
 function describeEnd(error) {
-  if (error instanceof ResultDroppedError) {
-    return '!dropped'
-  }
-  if (error instanceof NoHistoryError) {
-    return '!no history'
-  }
-  return error instanceof JobFailedError ? `!${error.job.state}` : Promise.reject(error)
+  const [, text] = ENDS.find(([kind]) => error instanceof kind) ?? []
+  const hasFailed = error instanceof JobFailedError && error.job.state !== 'unknown'
+  return text ?? (hasFailed ? `!${error.job.state}` : Promise.reject(error))
+}
+
+function summarize({ id, state, steps, counts: { done, cancelled } }) {
+  return { id, state, steps, done, cancelled }
+}
+
+const workflowActions = {
+  status: flow => flow.status().then(summarize),
+  wait: flow => flow.wait().then(summarize),
+  steps: flow => Array.fromAsync(flow.steps(), ({ name, type, state, after }) => ({ name, type, state, after })),
+  retry: flow => flow.retry(),
+  cancel: flow => flow.cancel(),
+  forget: flow => flow.forget().then(() => null),
 }
 
 const operations = {
@@ -193,9 +231,9 @@ const operations = {
       const value = parseTypedJob({ fields: { type, data } }).data
       added.push(flow.step(new JobType(type), value, { after: after.map(i => added[i]), always, tenant }))
     }
-    await flow.add()
-    return added.at(-1).id
+    return flow.add().then(() => added.at(-1).id, describeEnd)
   },
+  'workflow-op': (queue, { id, action }) => workflowActions[action](queue.workflow(id)).then(JSON.stringify, describeEnd),
   many: (queue, { count, timeout }) => queue.addMany(numbered(count), { timeout }),
   async job(queue, { id }) {
     const { state, resultDropped } = await queue.job(id)

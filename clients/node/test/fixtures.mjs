@@ -2,7 +2,7 @@
 import { EventEmitter, on } from 'node:events'
 import { after } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Queue, Worker } from 'millrace'
+import { Queue, TypedWorker, Worker } from 'millrace'
 import { startServer } from './server.mjs'
 
 export const server = await startServer()
@@ -27,6 +27,21 @@ export function startWorker(t, name, options = {}, handler = () => {}) {
   worker.on('error', () => {}).on('failed', () => {})
   t.after(() => worker.close(0))
   return { worker, next: async () => (await jobs.next()).value[0] }
+}
+
+/** Starts a worker of typed jobs, and waits until its group is set up. */
+export async function startTyped(t, name, handlers, options = {}) {
+  const worker = new TypedWorker(name, handlers, { url, ...options })
+  worker.on('error', () => {}).on('failed', () => {})
+  t.after(() => worker.close(0))
+  await worker.ready
+  return worker
+}
+
+/** Creates a user with these ACL rules, and returns its URL. */
+export async function login(user, ...rules) {
+  await send('ACL', 'SETUSER', user, 'on', '>secret', '~*', ...rules)
+  return `redis://${user}:secret@${server.address}`
 }
 
 /** Waits for a condition, until the test times out. */

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { describe, test } from 'node:test'
 import { Worker as Thread } from 'node:worker_threads'
-import { JobType, PermanentError, TypedWorker } from 'millrace'
+import { JobType, PermanentError } from 'millrace'
 import { deferred } from '../dist/time.js'
-import { concurrently, openQueue, send, server, startWorker, url } from './fixtures.mjs'
+import { concurrently, openQueue, send, server, startTyped, startWorker, url } from './fixtures.mjs'
 import { startProxy } from './server.mjs'
 
 const hour = 3_600_000
@@ -14,15 +14,10 @@ const charge = new JobType('charge')
 const mail = new JobType('mail')
 const scheduled = async queue => (await queue.counts()).scheduled
 
-function startTyped(t, name, handlers) {
-  const worker = new TypedWorker(name, handlers, { url })
-  t.after(() => worker.close(0))
-}
-
 describe('the ID of a typed job', concurrently, () => {
   test('deduplicates only its own type', async t => {
     const queue = openQueue(t, 'orders')
-    startTyped(t, 'orders', [charge.handle(() => 'charged'), mail.handle(() => 'sent')])
+    await startTyped(t, 'orders', [charge.handle(() => 'charged'), mail.handle(() => 'sent')])
     const charged = await charge.add(queue, 1, { id: 'order-7' })
     const sent = await mail.add(queue, 1, { id: 'order-7' })
 
@@ -56,7 +51,7 @@ describe('the ID of a typed job', concurrently, () => {
   test('passes to a successor of another type', async t => {
     const queue = openQueue(t, 'chain')
     const sent = deferred()
-    startTyped(t, 'chain', [charge.handle(() => mail.add(queue, 1, { id: 'a', delay: 0 })), mail.handle(() => sent.resolve())])
+    await startTyped(t, 'chain', [charge.handle(() => mail.add(queue, 1, { id: 'a', delay: 0 })), mail.handle(() => sent.resolve())])
     await charge.add(queue, 1, { id: 'a', delay: 0 })
     await sent.promise
   })

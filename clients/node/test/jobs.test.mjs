@@ -179,7 +179,7 @@ describe('results', concurrently, () => {
     await queue.add({ n: 2 }, { id: '2030-12', delay: 2 ** 32 + 0.5 })
     assert.equal((await queue.job('2030-12')).state, 'scheduled')
     assert.equal(await queue.abort('2030-12'), true)
-    await assert.rejects(queue.result('2030-12'), { name: 'JobFailedError', message: /option history/ })
+    await assert.rejects(queue.result('2030-12'), { name: 'JobUnknownError', message: /may have succeeded.* option history/ })
   })
 
   test('a wait follows a redrive', async t => {
@@ -229,6 +229,7 @@ describe('handlers', concurrently, () => {
       })
       const later = await queue.add({ error: 'RetryAfter(86_400_000, "busy")' })
       await assert.rejects(queue.result(await queue.add({ error: 'PermanentError("bad")' })), /is parked: bad/)
+      await assert.rejects(queue.result(await queue.add({ error: 'WorkflowCancelledError("late")' })), /is parked: late/)
       assert.ok((await queue.job(later)).due > Date.now() + history)
     })
   }

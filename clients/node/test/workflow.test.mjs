@@ -1,8 +1,8 @@
 // Workflows. The shared scenarios in integration/workers run them with the other languages.
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { JobFailedError, JobType, PermanentError, TypedWorker } from 'millrace'
-import { concurrently, openQueue, send, server, until, url } from './fixtures.mjs'
+import { JobFailedError, JobType, PermanentError } from 'millrace'
+import { concurrently, openQueue, send, server, startTyped, until } from './fixtures.mjs'
 import { startProxy } from './server.mjs'
 
 const part = new JobType('part')
@@ -14,11 +14,8 @@ function fanIn(queue, id) {
   return { flow, last: flow.step(total, null, { after }) }
 }
 
-async function startTypedWorker(t, name, onPart = n => n) {
-  const worker = new TypedWorker(name, [part.handle(onPart), total.handle((_, job) => part.results(job))], { url })
-  worker.on('error', () => {}).on('failed', () => {})
-  t.after(() => worker.close(0))
-  await worker.ready
+function startTypedWorker(t, name, onPart = n => n) {
+  return startTyped(t, name, [part.handle(onPart), total.handle((_, job) => part.results(job))])
 }
 
 describe('adding a workflow', concurrently, () => {
@@ -44,6 +41,15 @@ describe('adding a workflow', concurrently, () => {
     const after = Array.from({ length: 10_001 }, () => flow.step(part, 1))
     assert.equal(after[0].id, 'w/part/0')
     assert.throws(() => flow.step(total, null, { after }), /the limit is 10000/)
+  })
+
+  test('rejects more than 200,000 dependencies in all', t => {
+    const flow = openQueue(t, 'dense').workflow()
+    const after = Array.from({ length: 1000 }, () => flow.step(part, 1))
+    for (let n = 0; n < 200; n++) {
+      flow.step(total, null, { after: [...after, after[0]] })
+    }
+    assert.throws(() => flow.step(total, null, { after: [after[0]] }), /200000 dependencies in all: add one step between the stages/)
   })
 
   test('stores the fields of a typed job', async t => {

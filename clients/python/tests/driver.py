@@ -17,7 +17,9 @@ if not json.loads(sys.argv[2]).get("telemetry"):
 
 import millrace
 
-own_queue: millrace.Queue  # of a worker, for the jobs that its handlers add
+# The queues to which the handlers of a worker add jobs.
+own_queue: millrace.Queue
+parts_queue: millrace.Queue
 
 
 def say(*words):
@@ -123,14 +125,46 @@ def native(*_: object) -> object:
     return {"bytes": bytes([0, 251, 255]), "time": moment, "number": 2**53 + 1}
 
 
-def fan_out(count: int, job: millrace.Job) -> str:
-    flow = own_queue.workflow(job.id)
-    parts = [flow.step(millrace.JobType("echo"), n) for n in range(count)]
-    last = flow.step(millrace.JobType("results/%"), "echo", after=parts)
+def fan_out(queue: millrace.Queue, count: int, job: millrace.Job) -> tuple[millrace.Workflow, millrace.Step]:
+    """Adds a workflow with the job's ID, and fails the first attempt."""
+    flow = queue.workflow(job.id)
+    last = flow.step(millrace.JobType("results/%"), "echo", after=echo_steps(flow, count))
     flow.add()
     if job.attempt == 1:
         raise RuntimeError("boom")
-    return last.id
+    return flow, last
+
+
+def echo_steps(flow: millrace.Workflow | millrace.AsyncWorkflow, count: int) -> list[millrace.Step]:
+    return [flow.step(millrace.JobType("echo"), n) for n in range(count)]
+
+
+def end_continuation(count: int, job: millrace.Job, id: str) -> str:
+    if count % 2 == 1 and job.attempt == 1:
+        raise RuntimeError("boom")
+    return id
+
+
+def plain_continue(count: int, job: millrace.Job) -> str:
+    first = job.workflow()
+    parts = echo_steps(first, count)
+    first.add()
+
+    second = job.workflow()
+    second.step(millrace.JobType("echo"), count, after=parts)
+    second.add()
+    return end_continuation(count, job, second.id)
+
+
+async def asynchronous_continue(count: int, job: millrace.Job) -> str:
+    first = await job.workflow()
+    parts = echo_steps(first, count)
+    await first.add()
+
+    second = await job.workflow()
+    second.step(millrace.JobType("echo"), count, after=parts)
+    await second.add()
+    return end_continuation(count, job, second.id)
 
 
 def outcomes(type: str, job: millrace.Job) -> object:
@@ -138,7 +172,9 @@ def outcomes(type: str, job: millrace.Job) -> object:
 
 
 TYPES: dict[str, Any] = {
-    "fan-out": fan_out,
+    "fan-out": lambda count, job: fan_out(own_queue, count, job)[1].id,
+    "fan-out-to": lambda count, job: fan_out(parts_queue, count, job)[0].id,
+    "continue": plain_continue,
     "results/%": lambda type, job: millrace.JobType(type).results(job),
     "outcomes": outcomes,
     "echo": lambda data, _: data,
@@ -148,6 +184,7 @@ TYPES: dict[str, Any] = {
     "native": native,
     "step": plain_step,
 }
+ASYNC_TYPES: dict[str, Any] = {"step": asynchronous_step, "continue": asynchronous_continue}
 
 
 def plain_typed(job: millrace.Job) -> object:
@@ -157,9 +194,9 @@ def plain_typed(job: millrace.Job) -> object:
 
 async def asynchronous_typed(job: millrace.Job) -> object:
     typed = millrace.parse_typed_job(job)
-    if typed.type != "step":
+    if typed.type not in ASYNC_TYPES:
         return plain_typed(job)
-    return millrace.encode_result(await asynchronous_step(typed.data, job))
+    return millrace.encode_result(await ASYNC_TYPES[typed.type](typed.data, job))
 
 
 def print_spans():
@@ -194,11 +231,11 @@ def seconds(ms):
 
 
 def typed_worker(options: dict[str, Any], limits: dict[str, Any], shared: dict[str, Any]) -> millrace.TypedWorker:
-    step = asynchronous_step if options.get("handler") == "async" else plain_step
-    handlers = [millrace.JobType(name, **limits).handle(run) for name, run in (TYPES | {"step": step}).items()]
+    types = TYPES | ASYNC_TYPES if options.get("handler") == "async" else TYPES
+    handlers = [millrace.JobType(name, **limits).handle(run) for name, run in types.items()]
     strict = millrace.JobType("strict", **limits | {"max_attempts": 2}, timeout=seconds(options.get("timeoutMs")))
     assert shared.pop("group") == "workers"
-    handlers.append(strict.handle(step))
+    handlers.append(strict.handle(types["step"]))
     return millrace.TypedWorker(
         options["stream"],
         [handler for handler in handlers if not options.get("types") or handler.type in options["types"]],
@@ -247,9 +284,10 @@ def new_worker(options: dict[str, Any], connected: dict[str, Any]) -> millrace.W
 
 
 def work(options):
-    global own_queue
+    global own_queue, parts_queue
     connected = connection(options)
     own_queue = millrace.Queue(options["stream"], **connected)
+    parts_queue = millrace.Queue(options["stream"] + ".parts", **connected)
     new_worker(options, connected).run()
     say("CLOSED")
 
@@ -279,18 +317,35 @@ async def add_typed(queue: millrace.AsyncQueue | InThreads, request: dict[str, A
     return await kind.add_async(queue, data, **options)
 
 
+def workflow_of(queue: millrace.AsyncQueue | InThreads, id: str) -> millrace.Workflow | millrace.AsyncWorkflow:
+    return (queue.queue if isinstance(queue, InThreads) else queue).workflow(id)
+
+
+async def outcome_of(value: Any) -> Any:
+    return await value if asyncio.iscoroutine(value) else value
+
+
 async def add_workflow(queue: millrace.AsyncQueue | InThreads, request: dict[str, Any]) -> str:
-    flow = (queue.queue if isinstance(queue, InThreads) else queue).workflow(request["id"])
+    flow = workflow_of(queue, request["id"])
     added: list[millrace.Step] = []
     for step in request["steps"]:
         options = {"after": [added[i] for i in step.get("after", [])], "always": step.get("always", False)}
         options["tenant"] = step.get("tenant")
         added.append(flow.step(millrace.JobType(step["type"]), json.loads(step["data"]), **options))
-    if isinstance(flow, millrace.Workflow):
-        flow.add()
-    else:
-        await flow.add()
+    await outcome_of(flow.add())
     return added[-1].id
+
+
+async def call_workflow(flow: millrace.Workflow | millrace.AsyncWorkflow, action: str) -> object:
+    if action == "steps":
+        steps = flow.steps() if isinstance(flow, millrace.Workflow) else [step async for step in flow.steps()]
+        return [{"name": step.name, "type": step.type, "state": step.state, "after": step.after} for step in steps]
+
+    value = await outcome_of(getattr(flow, action)())
+    if not isinstance(value, millrace.WorkflowStatus):
+        return value
+    counts = {"done": value.counts.done, "cancelled": value.counts.cancelled}
+    return {"id": value.id, "state": value.state, "steps": value.steps} | counts
 
 
 async def typed_result(queue: millrace.AsyncQueue | InThreads, id: str, type: str | None) -> object:
@@ -317,6 +372,8 @@ async def answer(queue, request, timeout):
             return json.dumps(await typed_result(queue, id, request.get("type")))
         case "workflow":
             return await add_workflow(queue, request)
+        case "workflow-op":
+            return json.dumps(await call_workflow(workflow_of(queue, id), request["action"]))
         case "abort":
             return json.dumps(await queue.abort(id))
         case "counts":
@@ -346,8 +403,14 @@ def add(options):
     for line in sys.stdin:
         try:
             say("OK", asyncio.run(answer(queue, json.loads(line), seconds(options.get("addTimeoutMs", 30000)))))
+        except millrace.JobUnknownError:
+            say("OK", "!unknown")
         except millrace.JobFailedError as error:
-            say("OK", f"!{error.job.state}")
+            say(*("ERROR", error) if error.job.state == "unknown" else ("OK", f"!{error.job.state}"))
+        except millrace.UnknownWorkflowError:
+            say("OK", "!unknown-workflow")
+        except millrace.WorkflowCancelledError:
+            say("OK", "!workflow-cancelled")
         except millrace.ResultDroppedError:
             say("OK", "!dropped")
         except millrace.NoHistoryError:

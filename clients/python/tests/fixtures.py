@@ -123,6 +123,14 @@ class Case(unittest.IsolatedAsyncioTestCase):
     def work(self, handler, name=None, **options):
         return self.serve(millrace.Worker(name or self.name, handler, **{"url": url} | options))
 
+    async def work_typed(self, *handlers, name=None, **options):
+        """Starts a worker of typed jobs, and waits until its group is set up."""
+        ready = asyncio.Event()
+        worker = millrace.TypedWorker(name or self.name, handlers, on_ready=ready.set, **{"url": url} | options)
+        self.serve(worker)
+        await asyncio.wait_for(ready.wait(), 60)
+        return worker
+
     def serve(self, worker):
         self.addAsyncCleanup(asyncio.wait_for, asyncio.create_task(worker.serve()), 60)
         self.addCleanup(worker.stop, 0)

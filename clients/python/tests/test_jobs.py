@@ -8,7 +8,7 @@ from fixtures import Case, db, until, url
 
 import millrace
 from millrace._resp import pairs
-from millrace._status import WAIT_CONNECTIONS
+from millrace._waits import WAIT_CONNECTIONS
 
 
 class ResultTest(Case):

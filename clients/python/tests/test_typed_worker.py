@@ -8,7 +8,7 @@ from typing import Any
 from fixtures import Case, db, until, url
 
 import millrace
-from millrace import Job, JobType, TypedHandler, TypedWorker
+from millrace import Job, JobType, TypedWorker
 
 HOUR = 3600
 
@@ -17,13 +17,6 @@ idle = mail.handle(lambda data, job: None)
 
 
 class TypedCase(Case):
-    async def start(self, *handlers: TypedHandler, name: str = "", **options: Any) -> TypedWorker:
-        ready = asyncio.Event()
-        worker = TypedWorker(name or self.name, handlers, on_ready=ready.set, **{"url": url} | options)
-        self.serve(worker)
-        await asyncio.wait_for(ready.wait(), 60)
-        return worker
-
     def settings(self, name: str = "") -> str:
         return str(db.execute_command("XQ.INFO", name or self.name)).replace("b'", "").replace("',", "")
 
@@ -58,7 +51,7 @@ class TypedWorkerTest(TypedCase):
 
         began = time.time() - 0.001  # the server's times are whole milliseconds
         ids = [await slow.add_async(self.queue, delay) for delay in (0, 24 * HOUR)]
-        await self.start(fail)
+        await self.work_typed(fail)
         await until(lambda: "held 2" in self.settings())
         failed, postponed = [await self.queue.job(id) for id in ids]
         self.assertTrue(began + 0.75 * HOUR <= failed.due <= time.time() + HOUR)
@@ -69,16 +62,16 @@ class TypedWorkerTest(TypedCase):
         began = time.time() - 0.001
         db.xadd(self.name, {"type": "newer", "data": "1"}, id="1-0")
         proxy = self.proxy(on_request=lambda request: request.replace(b"TYPES", b"NONE_"))
-        await self.start(idle, url=proxy.url)
+        await self.work_typed(idle, url=proxy.url)
         await until(lambda: "held 1" in self.settings())
         self.assertTrue(began + 300 <= (await self.queue.job("1-0")).due <= time.time() + 300)
 
     async def test_result_of_a_returned_awaitable_is_stored(self) -> None:
-        await self.start(mail.handle(lambda data, _: asyncio.sleep(0, data)))
+        await self.work_typed(mail.handle(lambda data, _: asyncio.sleep(0, data)))
         self.assertEqual(await self.run_one("sent"), "sent")
 
     async def test_job_whose_result_is_not_json_is_done(self) -> None:
-        await self.start(mail.handle(lambda data, _: {data}))
+        await self.work_typed(mail.handle(lambda data, _: {data}))
         with self.assertRaises(millrace.ResultDroppedError):
             await self.run_one(1)
         self.assertIn("of type mail is acknowledged without its result", self.log[-1])
@@ -87,7 +80,7 @@ class TypedWorkerTest(TypedCase):
         def generate(data: object, _: Job) -> Iterator[object]:
             yield data
 
-        await self.start(JobType[Any, Any]("mail", max_attempts=1).handle(generate))
+        await self.work_typed(JobType[Any, Any]("mail", max_attempts=1).handle(generate))
         with self.assertRaisesRegex(millrace.JobFailedError, "generator"):
             await self.run_one(1)
 
@@ -105,7 +98,7 @@ class TypedWorkerTest(TypedCase):
         db.xgroup_create("shared-typed", "audit", 0, mkstream=True)
         db.execute_command("XQ.SET", "limited-typed", "MAXAGE", 1000 * HOUR)
         for name in "shared-typed", "limited-typed":
-            await self.start(idle, name=name)
+            await self.work_typed(idle, name=name)
             self.assertNotIn("MAXLEN", self.settings(name))
 
     async def test_no_group_is_created_on_a_stream_that_is_compacted_by_another_field(self) -> None:
@@ -116,7 +109,7 @@ class TypedWorkerTest(TypedCase):
 
     async def test_jobs_without_keys_run_on_a_topic_without_a_key(self) -> None:
         db.execute_command("XQ.TOPIC", self.name, "SHARDS", 2)
-        await self.start(mail.handle(lambda n, _: n + 1), rate=(100, 1), per_shard=True)
+        await self.work_typed(mail.handle(lambda n, _: n + 1), rate=(100, 1), per_shard=True)
         self.assertEqual(await self.run_one(1), 2)
         self.assertIn("RATE 100 1000", self.settings())
 
@@ -129,7 +122,7 @@ class DeliveryByTypeTest(TypedCase):
                 queue = self.open(name)
                 other = await JobType[int, None]("report").add_async(queue, 1)
                 began = time.time() - 0.001
-                await self.start(idle, name=name)
+                await self.work_typed(idle, name=name)
 
                 id = await mail.add_async(queue, 1)
                 await mail.result_async(queue, id, timeout=60)
@@ -141,7 +134,7 @@ class DeliveryByTypeTest(TypedCase):
 
     async def test_worker_with_more_than_1024_types_reads_all_jobs(self) -> None:
         handlers = [JobType[int, None](f"type-{n}").handle(lambda *_: None) for n in range(1024)]
-        await self.start(*handlers, mail.handle(lambda *_: "sent"))
+        await self.work_typed(*handlers, mail.handle(lambda *_: "sent"))
         self.assertEqual(await self.run_one(1), "sent")
 
     async def test_worker_asks_again_after_each_rejection_and_reports_none(self) -> None:
@@ -155,7 +148,7 @@ class DeliveryByTypeTest(TypedCase):
             on_reply=lambda reply: rejections.pop() if reply.startswith(b"-ERR syntax") else reply,
         )
         self.patch("_feature.MISSING_FOR", 0)
-        await self.start(idle, url=proxy.url)
+        await self.work_typed(idle, url=proxy.url)
 
         await until(lambda: not rejections)
         await self.run_one(1)
@@ -171,11 +164,11 @@ class FairQueueTest(TypedCase):
         for tenant in "aaab":
             await mail.add_async(self.queue, 1, tenant=tenant)
         record = mail.handle(lambda _, job: served.append(job.fields["tenant"]))
-        await self.start(record, fair=True, tenant_limit=2, concurrency=1)
+        await self.work_typed(record, fair=True, tenant_limit=2, concurrency=1)
 
         await until(lambda: len(served) == 4)
         self.assertEqual("".join(served), "abaa")
-        await self.start(idle, fair=True)
+        await self.work_typed(idle, fair=True)
         self.assertIn("FAIRBY tenant KEYLIMIT 2", self.settings())
 
     async def test_group_is_converted_only_by_the_command_in_the_error(self) -> None:
@@ -187,12 +180,12 @@ class FairQueueTest(TypedCase):
         for n, (first, second, message) in enumerate(cases):
             with self.subTest(message):
                 name = f"{self.name}{n}"
-                await (await self.start(idle, name=name, **first)).close()
+                await (await self.work_typed(idle, name=name, **first)).close()
 
                 with self.assertRaisesRegex(ValueError, message) as raised:
                     await asyncio.wait_for(TypedWorker(name, [idle], url=url, **second).serve(), 60)
                 db.execute_command(*str(raised.exception).partition("with: ")[2].split())
-                await self.start(idle, name=name, **second)
+                await self.work_typed(idle, name=name, **second)
 
     async def test_topic_needs_the_key_tenant(self) -> None:
         db.execute_command("XQ.TOPIC", "fair-by-key", "SHARDS", 2, "KEY", "key")
@@ -200,7 +193,7 @@ class FairQueueTest(TypedCase):
             await asyncio.wait_for(TypedWorker("fair-by-key", [idle], url=url, fair=True).serve(), 60)
 
         db.execute_command("XQ.TOPIC", self.name, "SHARDS", 2, "KEY", "tenant")
-        await self.start(echo_tenant, fair=True, tenant_limit=1)
+        await self.work_typed(echo_tenant, fair=True, tenant_limit=1)
         self.assertEqual(await self.result(await mail.add_async(self.queue, 1, tenant="a")), '"a"')
 
     async def test_steps_inherit_the_tenant_after_xq_info_has_failed_for_long(self) -> None:
@@ -215,7 +208,7 @@ class FairQueueTest(TypedCase):
             await flow.add()
 
         parent = JobType[int, None]("parent")
-        await self.start(echo_tenant, parent.handle(add_step), fair=True)
+        await self.work_typed(echo_tenant, parent.handle(add_step), fair=True)
         await self.result(await parent.add_async(self.queue, 1, tenant="a"))
         self.assertEqual(await mail.result_async(self.queue, "w/mail/0", timeout=60), "a")
 
@@ -230,8 +223,8 @@ class FairQueueTest(TypedCase):
 
         parent = JobType[int, None]("parent")
         ordered = self.open("ordered-children")
-        await self.start(echo_tenant, name=ordered.name)
-        await self.start(echo_tenant, parent.handle(add_steps), fair=True)
+        await self.work_typed(echo_tenant, name=ordered.name)
+        await self.work_typed(echo_tenant, parent.handle(add_steps), fair=True)
 
         await self.result(await parent.add_async(self.queue, 1, tenant="a"))
         self.assertEqual(await self.result("own/mail/0"), '"a"')

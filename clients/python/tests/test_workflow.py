@@ -1,9 +1,7 @@
 """Workflows. The shared scenarios in integration/workers run them with the other languages."""
 
-import asyncio
-
 import redis
-from fixtures import Case, db, until, url
+from fixtures import Case, db, until
 
 import millrace
 from millrace import Dependency, JobType
@@ -19,10 +17,7 @@ def fan_in(queue, id=None):
 
 class WorkflowCase(Case):
     async def start_worker(self, on_part=lambda n, _: n):
-        ready = asyncio.Event()
-        handlers = [part.handle(on_part), total.handle(lambda _, job: part.results(job))]
-        self.serve(millrace.TypedWorker(self.name, handlers, url=url, on_ready=ready.set))
-        await until(ready.is_set)
+        await self.work_typed(part.handle(on_part), total.handle(lambda _, job: part.results(job)))
 
 
 class AddTest(WorkflowCase):
@@ -48,6 +43,14 @@ class AddTest(WorkflowCase):
         self.assertEqual(after[0].id, "w/part/0")
         with self.assertRaisesRegex(ValueError, "the limit is 10000"):
             flow.step(total, None, after=after)
+
+    async def test_more_than_200_000_dependencies_in_all_are_rejected(self):
+        flow = self.queue.workflow()
+        after = [flow.step(part, 1) for _ in range(1000)]
+        for _ in range(200):
+            flow.step(total, None, after=[*after, after[0]])
+        with self.assertRaisesRegex(ValueError, "200000 dependencies in all: add one step between the stages"):
+            flow.step(total, None, after=after[:1])
 
     async def test_step_has_the_fields_of_a_typed_job(self):
         flow = self.queue.workflow()
@@ -134,7 +137,7 @@ class WaitTest(WorkflowCase):
 
     async def count_lookups(self, block):
         """Waits for a step, whose dependencies end once the wait has sent BLOCK, which this word replaces."""
-        self.patch("_status.BLOCK_MS", 60_000)
+        self.patch("_waits.BLOCK_MS", 60_000)
         lookups = []
 
         def replace(request):

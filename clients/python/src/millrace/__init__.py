@@ -5,14 +5,14 @@ import pkgutil
 from ._address import Sentinel
 from ._bulk import AddManyError
 from ._dependencies import Dependency
-from ._handler_errors import PermanentError, RetryAfter
+from ._handler_errors import PermanentError, RetryAfter, WorkflowCancelledError
 from ._history import NoHistoryError
 from ._job import Job
 from ._job_type import JobType, TypedHandler
 from ._queue import AsyncQueue, Queue
 from ._sender import UnknownOutcomeError
 from ._settings import Retention
-from ._status import Counts, JobFailedError, JobStatus, ResultDroppedError
+from ._status import Counts, JobFailedError, JobStatus, JobUnknownError, ResultDroppedError
 from ._typed import (
     TypedJob,
     add_typed_job,
@@ -24,7 +24,9 @@ from ._typed import (
 )
 from ._typed_worker import TypedWorker
 from ._worker import Worker
-from ._workflow import AsyncWorkflow, Step, Workflow
+from ._workflow import AsyncWorkflow, JobWorkflow, Workflow
+from ._workflow_draft import Step
+from ._workflow_status import StepCounts, StepStatus, UnknownWorkflowError, WorkflowStatus
 
 __all__ = [
     "AddManyError",
@@ -36,6 +38,8 @@ __all__ = [
     "JobFailedError",
     "JobStatus",
     "JobType",
+    "JobUnknownError",
+    "JobWorkflow",
     "NoHistoryError",
     "PermanentError",
     "Queue",
@@ -44,12 +48,17 @@ __all__ = [
     "RetryAfter",
     "Sentinel",
     "Step",
+    "StepCounts",
+    "StepStatus",
     "TypedHandler",
     "TypedJob",
     "TypedWorker",
     "UnknownOutcomeError",
+    "UnknownWorkflowError",
     "Worker",
     "Workflow",
+    "WorkflowCancelledError",
+    "WorkflowStatus",
     "add_typed_job",
     "add_typed_job_async",
     "encode_result",

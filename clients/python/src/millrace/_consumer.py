@@ -71,6 +71,7 @@ class Consumer:
                 self._isolation.close()
                 await asyncio.wait(tasks, timeout=1)
                 self._group.close()
+                await self._runner.workflows.close()
                 self._closed.set()
         if self._failure is not None:
             raise self._failure

@@ -1,4 +1,4 @@
-"""The names of a workflow's steps, and the fields that carry their outcomes. Go and Node.js use the same."""
+"""The fields that carry the outcomes of a step's dependencies. Go and Node.js use the same."""
 
 import re
 from dataclasses import dataclass
@@ -7,6 +7,7 @@ from typing import Any, Generic, TypeVar
 from ._handler_errors import PermanentError
 from ._job import Job
 from ._json import decode_json
+from ._workflow_names import escape_type
 
 Result = TypeVar("Result")
 
@@ -23,16 +24,12 @@ class Dependency(Generic[Result]):
     result: Result | None = None
     """None if the step has no result, is not done, or is dropped."""
     dropped: bool = False
-    """The step is done, but its result was not stored, or did not fit into the job."""
-
-
-def step_name(workflow: str, type: str, number: int) -> str:
-    return "/".join([workflow, _escape(type), str(number)])  # unlike format, this uses an enum's value
+    """The step is done, but its result was not stored, had left the history, or did not fit into the job."""
 
 
 def dependencies_of(job: Job, type: str) -> list[Dependency[Any]]:
     """Returns a job's dependencies of one type, in the order of their steps."""
-    escaped = _escape(type)
+    escaped = escape_type(type)
     matches = [match for match in map(_OUTCOME.fullmatch, job.fields) if match and match[3] == escaped]
     matches.sort(key=lambda match: int(match[4]))
     return [_parse(match[1], match[2], job.fields[match[0]]) for match in matches]
@@ -47,13 +44,10 @@ def results_of(job: Job, type: str) -> list[Any]:
         if dependency.dropped:
             raise PermanentError(
                 f"dependency {dependency.id!r} is done, but its result was dropped: "
-                "a result must be JSON of at most 64 KiB, and a job receives at most 1 MiB of results"
+                "a result must be JSON of at most 64 KiB, a job receives at most 1 MiB of results, "
+                "and a history that has reached its limit history_bytes drops the results that no step waits for yet"
             )
     return [dependency.result for dependency in dependencies]
-
-
-def _escape(type: str) -> str:
-    return type.replace("%", "%25").replace("/", "%2F")
 
 
 def _parse(outcome: str, id: str, value: str) -> Dependency[Any]:

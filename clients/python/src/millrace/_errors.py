@@ -29,8 +29,12 @@ _CODES = {
     "ReadOnlyError": "READONLY",
 }
 
-# The error of SAMETYPE quotes a name, which can have any text.
-_UNSUPPORTED = re.compile(r"^syntax error|^(?!the name ).*(requires Millrace|is not available yet|becomes available)")
+# The errors about a name or a workflow are excluded, because they quote the program's own text.
+_UNSUPPORTED = re.compile(
+    r"^syntax error|^unknown command"
+    r"|^(?!the name |(CANCELLED |NOWORKFLOW no )?workflow ')"
+    r".*(requires Millrace|is not available yet|becomes available)"
+)
 
 # OpenSSL's reasons for a rejected certificate or handshake. Others, such as an early EOF, are outages.
 _TLS_REJECTION = re.compile(r"\[(SSL|X509).*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE|_VERSION|KEY_VALUES|PEM lib)")
@@ -66,6 +70,11 @@ def is_transient(error: BaseException) -> bool:
     return code(error) in {"UNCERTAIN", "CLUSTERDOWN", "TRYAGAIN", "READONLY"}
 
 
+def interrupts_wait(error: BaseException) -> bool:
+    """The wait can continue afterwards."""
+    return is_transient(error) or code(error) == "UNBLOCKED"
+
+
 def may_have_run(error: BaseException) -> bool:
     return is_transient(error) and not isinstance(error, NotSent) and code(error) in {"", "UNCERTAIN"}
 
@@ -76,8 +85,14 @@ def is_missing(error: BaseException) -> bool:
 
 
 def is_unsupported(error: BaseException) -> bool:
-    """The server, or the feature level of its cluster, lacks an option."""
+    """The server, or the feature level of its cluster, lacks a command or an option."""
     return isinstance(error, redis.ResponseError) and _UNSUPPORTED.search(str(error)) is not None
+
+
+def needs_upgrade(version: str, level: int) -> str:
+    """Returns the advice for a feature that the server lacks."""
+    advice = "upgrade the server, and run millrace cluster upgrade"
+    return f"needs Millrace {version} or later, at feature level {level}: {advice}"
 
 
 async def ignoring_rejection(call: Awaitable[T]) -> T | None:

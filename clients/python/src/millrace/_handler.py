@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from ._connection import resolve
 from ._failure import Failure, HandlerTimeout, drop_frames, failure_of, log_failure
 from ._job import Job
+from ._job_workflow import JobWorkflows
 from ._policy import Policy
 from ._running import RunningJob, current, running
 from ._telemetry import Operation, Telemetry
@@ -58,11 +59,17 @@ class Runner:
     """Uses daemon threads: those of concurrent.futures would keep a process with a stuck handler from exiting."""
 
     def __init__(
-        self, stream: str, group: str, policy_of: Callable[[Job], Policy], telemetry: Telemetry | None
+        self,
+        stream: str,
+        group: str,
+        policy_of: Callable[[Job], Policy],
+        workflows: JobWorkflows,
+        telemetry: Telemetry | None,
     ) -> None:
         self._stream = stream
         self._group = group
         self.policy_of = policy_of
+        self.workflows = workflows
         self._telemetry = telemetry
         self._queue: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
         self._returned: deque[_Call] = deque()  # the calls that have left their threads
@@ -80,6 +87,7 @@ class Runner:
         operation = self._telemetry.process(job, policy.type) if self._telemetry else None
         running_job = RunningJob(self._stream, self._group, job.id, job.fields.get("tenant") or None)
         call = _Call(job, running_job, policy, group_limit, loop.create_future(), operation, contextvars.copy_context())
+        job._workflow_of = self.workflows.of
         self._calls[job] = call
         running.add(running_job)
 

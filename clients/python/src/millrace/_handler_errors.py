@@ -20,6 +20,10 @@ class PermanentError(PicklableError):
     """Fails a job without a retry. It becomes a dead letter, or is parked."""
 
 
+class WorkflowCancelledError(PermanentError):
+    """No step can be added, because the workflow was cancelled. A handler that raises it is not retried."""
+
+
 class RetryAfter(PicklableError):
     """Fails an attempt, and retries the job after a delay instead of the group's backoff."""
 

@@ -11,24 +11,25 @@ from contextvars import ContextVar
 from functools import partial
 from typing import Any, TypeVar
 
-import redis
-
 from ._address import DEFAULT_URL, Address, Sentinel
 from ._bulk import Bulk, Fields
 from ._checks import Duration, check, check_name, check_timeout, delay_milliseconds, milliseconds
 from ._encoding import decode, encode_fields
-from ._errors import is_unsupported
 from ._feature import Feature
 from ._link import BlockingLink, Link, run_blocking
-from ._preflight import ORDERS, Preflight
+from ._preflight import Preflight
 from ._resp import Command
-from ._running import current_job_id, current_tenant, other_running_jobs
+from ._running import current_job, current_job_id, other_running_jobs
 from ._sender import DEFAULT_TIMEOUT, SHARED_PRODUCER, Sender, UnknownOutcomeError, default_deadline
 from ._slots import UNLIMITED
-from ._status import WAIT_CONNECTIONS, Counts, JobStatus, Statuses, is_entry_id
+from ._status import Counts, JobStatus, Statuses, is_entry_id
 from ._telemetry import load_telemetry, sending, with_trace
-from ._transaction import transact
-from ._workflow import AsyncWorkflow, NewStep, Workflow
+from ._waits import WAIT_CONNECTIONS, Waits, deadline_of
+from ._workflow import AsyncWorkflow, Backend, Workflow
+from ._workflow_adder import WorkflowAdder
+from ._workflow_draft import Draft
+from ._workflow_names import Origin, qualified_id
+from ._workflow_operations import WorkflowOperations
 
 T = TypeVar("T")
 
@@ -62,13 +63,6 @@ class _NewJob:
     deadline: float
 
 
-def _inheriting(step: NewStep, tenant: str) -> NewStep:
-    """Gives a step the tenant of the handler's job, unless it has a tenant or another order of its own."""
-    if step.fields.keys().isdisjoint(ORDERS):
-        return dataclasses.replace(step, fields=step.fields | {"tenant": tenant})
-    return step
-
-
 def _recurrence(
     id: str | None, delay: Duration | None, every: Duration | None, cron: str | None, time_zone: str | None
 ) -> Command:
@@ -87,15 +81,6 @@ def _recurrence(
     interval = milliseconds("every", every)
     check(interval >= 1000, "every", "at least a second", every)
     return ["IN", interval if delay is None else delay_milliseconds(delay), "EVERY", interval, "KEEPDUE"]
-
-
-def _workflow_problem(error: redis.ResponseError) -> str | None:
-    """Explains the errors whose own text would mislead."""
-    if is_unsupported(error):
-        return "needs Millrace 0.9.0 or later, at feature level 9: upgrade the server, and run millrace cluster upgrade"
-    if "hash to the same slot" in str(error):  # the steps belong to several shards
-        return "is not supported on a topic: use a plain stream"
-    return None
 
 
 class AsyncQueue:
@@ -117,8 +102,8 @@ class AsyncQueue:
         address = Address(url, sentinel)
         self._link = self._link_class(address, self._connections)
         self._sender = Sender(name, self._link)
-        waits = self._link_class(address, WAIT_CONNECTIONS)
-        self._statuses = Statuses(self._sender, check_name("group", group), waits)
+        self._waits = Waits(name, self._link_class(address, WAIT_CONNECTIONS))
+        self._statuses = Statuses(self._sender, check_name("group", group), self._waits)
         self._group = group
         self._preflight = Preflight(self._sender, group)
         self._telemetry = load_telemetry(telemetry, name)
@@ -127,6 +112,10 @@ class AsyncQueue:
         self._adds_ended = 0
         self._dedup = Feature()  # level 9
         self._same_type = Feature()  # level 10
+
+        operations = WorkflowOperations(self._sender, self._waits)
+        adder = WorkflowAdder(self._sender, group, self._preflight, operations, self._telemetry)
+        self._workflows = Backend(adder.add, operations)
 
     async def add(
         self,
@@ -175,7 +164,8 @@ class AsyncQueue:
 
     def workflow(self, id: str | None = None) -> AsyncWorkflow:
         """See Queue.workflow."""
-        return AsyncWorkflow(id, partial(self._add_steps, current_tenant()))
+        draft = self._new_draft(id)
+        return AsyncWorkflow(lambda: draft, self._workflows)
 
     async def job(self, id: str) -> JobStatus:
         """See Queue.job."""
@@ -183,8 +173,7 @@ class AsyncQueue:
 
     async def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
         """See Queue.result."""
-        deadline = math.inf if timeout is None else time.monotonic() + check_timeout(timeout)
-        return await self._statuses.result(check_name("id", id), deadline, _job_type.get())
+        return await self._statuses.result(check_name("id", id), deadline_of(timeout), _job_type.get())
 
     async def counts(self) -> Counts:
         """See Queue.counts."""
@@ -210,7 +199,7 @@ class AsyncQueue:
     async def close(self) -> None:
         """See Queue.close."""
         self._link.close()
-        self._statuses.close()
+        self._waits.close()
 
     @contextmanager
     def _adding(self) -> Iterator[Callable[[], int]]:
@@ -285,26 +274,17 @@ class AsyncQueue:
             return await send([])
         return await self._same_type.use(lambda: send(["SAMETYPE"]), lambda: send([]))
 
-    async def _add_steps(self, tenant: str | None, id: str, steps: list[NewStep], deadline: float) -> None:
-        """tenant is that of the job whose handler has begun the workflow."""
-        what = f"workflow {id!r}"
-        for option in ORDERS:
-            if any(option in step.fields for step in steps):
-                await self._preflight.run([option], deadline)
-        if tenant is not None and await self._preflight.is_fair(deadline):
-            steps = [_inheriting(step, tenant) for step in steps]
+    def _new_draft(self, id: str | None) -> Draft:
+        """The ID of the current job is qualified outside its queue and group, where another job can have it too."""
+        id = os.urandom(16).hex() if id is None else check_name("the ID of the workflow", id)
+        job = current_job()
+        if job is None:
+            return Draft(Origin(id), None)
 
-        with sending(self._telemetry, len(steps)) as trace:
-            try:
-                await transact(self._sender, what, [self._step_command(step, trace) for step in steps], deadline)
-            except redis.ResponseError as error:
-                if problem := _workflow_problem(error):
-                    raise redis.ResponseError(f"queue {self.name!r}: {what} {problem}") from error
-                raise
-
-    def _step_command(self, step: NewStep, trace: list[bytes]) -> Command:
-        after: Command = ["AFTER", self._group, len(step.after), *step.after, *(["ALWAYS"] if step.always else [])]
-        return ["XQ.SCHEDULE", self.name, step.name, *after, "*", *with_trace(encode_fields(step.fields), trace)]
+        is_own = job.stream == self.name and job.group == self._group
+        if id == job.id and not is_own:
+            id = qualified_id(job.stream, job.group, id)
+        return Draft(Origin(id), job.tenant)
 
     async def _remove(self, command: str, id: str) -> bool:
         reply, repeated = await self._sender.write_idempotent([command, self.name, id], default_deadline())
@@ -314,7 +294,9 @@ class AsyncQueue:
         return removed
 
 
-class _BlockingQueue(AsyncQueue):
+class BlockingQueue(AsyncQueue):
+    """The inside of a Queue. Its coroutines are for run_blocking."""
+
     _link_class = BlockingLink
     _connections = UNLIMITED  # one for each thread
 
@@ -332,7 +314,7 @@ class Queue:
         telemetry: bool = False,
     ) -> None:
         self.name = name
-        self._queue = _BlockingQueue(name, url=url, sentinel=sentinel, group=group, telemetry=telemetry)
+        self._queue = BlockingQueue(name, url=url, sentinel=sentinel, group=group, telemetry=telemetry)
 
     def add(
         self,
@@ -367,12 +349,14 @@ class Queue:
         return run_blocking(self._queue.add_many(iter(jobs), id=id, timeout=timeout))
 
     def workflow(self, id: str | None = None) -> Workflow:
-        """Begins a workflow, by default with a random ID.
+        """Returns the workflow with this ID, by default a random one, to add steps or to follow it. It sends nothing.
 
-        In a handler, pass the ID of its job, so that a retry adds no step twice. In a fair queue, the steps inherit the
-        tenant of that job.
+        A handler uses job.workflow for its own queue. For another queue, it passes job.id, so that a retry adds no step
+        twice; the workflow's id then also names the job's queue and group. In a fair queue, a handler's steps inherit
+        the tenant of its job.
         """
-        return Workflow(id, partial(self._queue._add_steps, current_tenant()))
+        draft = self._queue._new_draft(id)
+        return Workflow(lambda: draft, self._queue._workflows)
 
     def job(self, id: str) -> JobStatus:
         """Returns the status of a job. id is what add has returned."""
@@ -381,8 +365,9 @@ class Queue:
     def result(self, id: str, *, timeout: Duration | None = None) -> str | None:
         """Waits until a job is done, also through outages, and returns its result, or None if it has none.
 
-        Raises JobFailedError if the job ends otherwise or is blocked, ResultDroppedError if its result was not stored,
-        NoHistoryError if the workers lack the option history, or TimeoutError.
+        Raises JobFailedError if the job ends otherwise or is blocked, or its subclass JobUnknownError if the group has
+        no record of it. Raises ResultDroppedError if the result is gone, NoHistoryError if the workers lack the option
+        history, or TimeoutError.
         """
         return run_blocking(self._queue.result(id, timeout=timeout))
 
@@ -402,5 +387,5 @@ class Queue:
         return run_blocking(self._queue.abort(id))
 
     def close(self) -> None:
-        """Closes the connections. Calls of result that are waiting raise RuntimeError."""
+        """Closes the connections. The waits for jobs and workflows raise RuntimeError."""
         run_blocking(self._queue.close())

@@ -39,12 +39,6 @@ def current_job_id(stream: str) -> str | None:
     return job.id if job and job.stream == stream else None
 
 
-def current_tenant() -> str | None:
-    """Returns the tenant of the handler's job."""
-    job = current.get()
-    return None if job is None else job.tenant
-
-
 def other_running_jobs(stream: str) -> list[RunningJob]:
     """Returns the jobs of a queue that the other handlers of this process run."""
     own = current.get()

@@ -9,21 +9,22 @@ from typing import Any
 import redis
 
 from ._encoding import decode
-from ._errors import backoff, ignoring_rejection, is_missing, is_transient, is_unsupported, name_key
+from ._errors import backoff, ignoring_rejection, interrupts_wait, is_missing, is_unsupported, name_key
 from ._handler_errors import PermanentError, PicklableError
 from ._history import HistoryCheck
-from ._link import Link
 from ._pace import Pace
+from ._records import parse_record, seconds
 from ._resp import Command, pairs
 from ._sender import Sender
+from ._waits import Wait, Waits
 
-BLOCK_MS = 2000
-MAX_BLOCKED = 8  # further waits poll
-WAIT_CONNECTIONS = MAX_BLOCKED + 4
 POLLS_NAMES_FOR = 60.0  # seconds, after the server has rejected BLOCK with NAME
-CLOSE_CHECK = 0.25  # close can come from any thread or event loop, so waits poll for it
 
 _ACTIVE = {"waiting", "running", "retrying"}
+_UNKNOWN = (
+    "it never existed or was forgotten, and may have succeeded; the ID is wrong, its schedule was cancelled, "
+    "the queue was deleted, or the option history or history_bytes no longer covers it"
+)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -45,7 +46,7 @@ class JobStatus:
     revision: str | None = None
     """None until a worker has set up the group."""
     result_dropped: bool = False
-    """The job is done, but its result could not be stored, usually because it was too large."""
+    """The job is done, but its worker could not store the result, or the history has dropped it."""
     remaining: int | None = None
     """For a job that waits for others, the number of dependencies that have not succeeded."""
     blocked_by: str | None = None
@@ -54,6 +55,10 @@ class JobStatus:
     """The job's field type. It needs history, and is known from the first delivery on."""
     started: float | None = None
     """The start of the latest attempt. It needs history."""
+    name: str | None = None
+    """The name of the job's schedule, or the ID of its step."""
+    workflow: str | None = None
+    """For a step, the ID of its workflow."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -73,11 +78,7 @@ class JobFailedError(PicklableError):
     """The job is dead, parked, cancelled, unknown, or blocked by a dependency. The attribute job has its status."""
 
     def __init__(self, id: str, job: JobStatus) -> None:
-        unknown = (
-            "the group has no record of it: the ID is wrong, its schedule was cancelled, "
-            "the queue was deleted, or the option history does not cover when it finished"
-        )
-        reason = unknown if job.state == "unknown" else job.error
+        reason = _UNKNOWN if job.state == "unknown" else job.error
         state = job.state
         if job.blocked_by is not None:
             state, reason = "blocked", f"its dependency {job.blocked_by!r} has failed"
@@ -85,11 +86,18 @@ class JobFailedError(PicklableError):
         self.job = job
 
 
+class JobUnknownError(JobFailedError):
+    """The job never existed, or the group has forgotten it. It may have succeeded."""
+
+
 class ResultDroppedError(PicklableError):
-    """The job is done, but its result was not stored. The attribute job has its status."""
+    """The job is done, but its result is gone. The attribute job has its status."""
 
     def __init__(self, id: str, job: JobStatus) -> None:
-        super().__init__(f"job {id!r} is done, but its result was not stored: see the worker's log")
+        super().__init__(
+            f"job {id!r} is done, but its result was dropped: either the worker could not store it, "
+            "and has logged why, or the history has reached its limit history_bytes"
+        )
         self.job = job
 
 
@@ -108,26 +116,16 @@ def _cannot_block_by_name(error: BaseException) -> bool:
 
 
 def _parse(reply: list[Any]) -> JobStatus:
-    found = {decode(name).replace("-", "_"): value for name, value in pairs(reply).items()}
-    found["result_dropped"] = found.get("result_dropped") == 1
-    values: dict[str, Any] = {}
-    for field in dataclasses.fields(JobStatus):
-        value = found.get(field.name)
-        if field.name in ("due", "started", "finished") and value is not None:
-            value /= 1000
-        values[field.name] = decode(value) if isinstance(value, bytes) else value
-    return JobStatus(**values)
+    return parse_record(JobStatus, reply, result_dropped=bool, due=seconds, started=seconds, finished=seconds)
 
 
 @dataclasses.dataclass
-class _Wait:
-    """One call of result."""
+class _Watch:
+    """What one call of result has seen of its job."""
 
     id: str
-    deadline: float
-    closings: int
     type: str | None
-    reason: str = "the server has not replied"
+    wait: Wait
     had_queue: bool = False
     was_known: bool = False
 
@@ -142,33 +140,26 @@ class _Wait:
         has_queue = job.revision is not None
         is_known = job.state != "unknown"
         if (self.had_queue and not has_queue) or (self.was_known and not is_known):
-            raise JobFailedError(self.id, JobStatus(id=job.id))
+            raise JobUnknownError(self.id, JobStatus(id=job.id))
         self.had_queue = has_queue
         self.was_known = is_known
-        self.reason = f"it is {job.state}" if has_queue else f"no worker has set up the group {group!r}"
+        self.wait.reason = f"it is {job.state}" if has_queue else f"no worker has set up the group {group!r}"
         if is_known:  # the name of a recurring schedule moves on to its next job
             self.id = job.redriven_as or job.id or self.id
         has_failed = job.blocked_by is not None or job.state not in {*_ACTIVE, "scheduled", "done"}
         if has_failed and (has_queue or is_known) and job.redriven_as is None:
-            raise JobFailedError(self.id, job)
+            raise (JobFailedError if is_known else JobUnknownError)(self.id, job)
 
 
 class Statuses:
-    def __init__(self, sender: Sender, group: str, waits: Link) -> None:
+    def __init__(self, sender: Sender, group: str, waits: Waits) -> None:
         self._sender = sender
         self._group = group
         self._waits = waits
         self._lookup: Command = ["XQ.JOB", sender.stream, group]
-        self._blocked: set[object] = set()
-        self._history = HistoryCheck(waits, sender.stream, group)
+        self._history = HistoryCheck(waits.link, sender.stream, group)
         self._pace = Pace()
         self._polls_names_until = 0.0
-        self._closings = 0
-
-    def close(self) -> None:
-        """Ends the current waits."""
-        self._closings += 1
-        self._waits.close()
 
     async def job(self, id: str) -> JobStatus:
         try:
@@ -188,14 +179,14 @@ class Statuses:
         return None if reply is None else _parse(reply).id
 
     async def result(self, id: str, deadline: float, type: str | None) -> str | None:
-        wait = _Wait(id, deadline, self._closings, type)
+        wait = self._waits.begin(f"job {id!r}", deadline)
+        watch = _Watch(id, type, wait)
         pauses = backoff()
-        while self._continues(wait):
+        while self._waits.continues(wait):
             try:
-                job = await self._observe(wait)
-            except JobFailedError as error:
-                if error.job.state == "unknown":
-                    await self._history.require(wait.id, deadline)
+                job = await self._observe(watch)
+            except JobUnknownError:
+                await self._history.require(watch.id, deadline)
                 raise
             if job.result_dropped:
                 raise ResultDroppedError(id, job)
@@ -203,38 +194,29 @@ class Statuses:
                 return job.result
             if job.state == "scheduled":
                 pauses = backoff()
-            pause = self._pace.pause(job.due or 0) if job.state == "scheduled" else next(pauses)
-            until = min(time.monotonic() + pause, deadline)
-            while self._continues(wait) and (left := until - time.monotonic()) > 0:
-                await self._waits.sleep(min(left, CLOSE_CHECK))
-        raise TimeoutError(f"timed out waiting for the result of job {wait.id!r}: {wait.reason}")
+            await self._waits.pause(wait, self._pace.pause(job.due or 0) if job.state == "scheduled" else next(pauses))
+        raise TimeoutError(f"timed out waiting for the result of job {watch.id!r}: {wait.reason}")
 
-    def _continues(self, wait: _Wait) -> bool:
-        if wait.closings != self._closings:
-            self._waits.close()  # the wait's connection was busy
-            raise RuntimeError(f"queue {self._sender.stream!r} was closed while waiting for job {wait.id!r}")
-        return time.monotonic() < wait.deadline
-
-    async def _observe(self, wait: _Wait) -> JobStatus:
+    async def _observe(self, watch: _Watch) -> JobStatus:
         """Returns the status, unless the job has failed. It is unknown while there is no answer yet."""
+        wait = watch.wait
         try:
-            job = await self._find(wait.id, lambda command: self._waits.call(command, wait.deadline))
-            wait.record(job, self._group)
-            while job.revision and job.state in {*_ACTIVE, "scheduled"} and self._continues(wait):
-                await self._history.require_if_due(wait.id, wait.deadline)
+            job = await self._find(watch.id, lambda command: self._waits.link.call(command, wait.deadline))
+            watch.record(job, self._group)
+            while job.revision and job.state in {*_ACTIVE, "scheduled"} and self._waits.continues(wait):
+                await self._history.require_if_due(watch.id, wait.deadline)
                 if not self._can_block(job):
                     break
-                job = await self._block(wait.id, job, wait.deadline)
-                wait.record(job, self._group)
+                job = await self._block(watch.id, job, wait)
+                watch.record(job, self._group)
             return job
         except redis.RedisError as error:
             name_key(error, self._sender.stream)
             if _lacks_queue(error):
-                wait.record(JobStatus(), self._group)
-            elif not is_transient(error) and not str(error).startswith("UNBLOCKED"):
+                watch.record(JobStatus(), self._group)
+            elif not interrupts_wait(error):
                 raise
-            if time.monotonic() < wait.deadline:
-                wait.reason = str(error)
+            wait.note_error(error)
             return JobStatus()
 
     async def counts(self) -> Counts:
@@ -276,26 +258,19 @@ class Statuses:
         return _parse(await call([*self._lookup, *words, "ORNEW"]))
 
     def _can_block(self, job: JobStatus) -> bool:
-        """A job can be scheduled for days, so such waits leave one connection to the others."""
-        free = MAX_BLOCKED - len(self._blocked)
-        if job.id is None:
-            return free > 1 and time.monotonic() >= self._polls_names_until
-        return free > 0
+        if job.id is None:  # it can be scheduled for days
+            return self._waits.can_block_long and time.monotonic() >= self._polls_names_until
+        return self._waits.can_block
 
-    async def _block(self, id: str, job: JobStatus, deadline: float) -> JobStatus:
+    async def _block(self, id: str, job: JobStatus, wait: Wait) -> JobStatus:
         """Returns the next status of a job, or the same if the server cannot block for it."""
-        words: Command = ["NAME", id, "BLOCK", BLOCK_MS] if job.id is None else [id, "BLOCK", BLOCK_MS]
-        if job.id is None and job.due is not None and job.revision:
-            # The name of a recurring schedule moves on to its next job, so the wait must learn the ID of this one.
-            words = [*words, "SINCE", job.revision]
-        token = object()
-        self._blocked.add(token)
+        selector: Command = ["NAME", id] if job.id is None else [id]
+        # The name of a recurring schedule moves on to its next job, so the wait must learn the ID of this one.
+        since = ["SINCE", job.revision] if job.id is None and job.due is not None and job.revision else []
         try:
-            return _parse(await self._waits.call([*self._lookup, *words], deadline))
+            return _parse(await self._waits.block(wait, [*self._lookup, *selector], since))
         except redis.ResponseError as error:
             if job.id is not None or not _cannot_block_by_name(error):
                 raise
             self._polls_names_until = time.monotonic() + POLLS_NAMES_FOR
             return job
-        finally:
-            self._blocked.discard(token)

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from functools import partial
+from typing import Any
 
 import redis
 
@@ -11,20 +12,21 @@ from ._resp import Command
 from ._sender import Sender
 
 
-async def transact(sender: Sender, what: str, commands: Sequence[Command], deadline: float) -> None:
-    """Runs idempotent commands in MULTI, also through an outage. Raises the first error of any of them."""
+async def transact(sender: Sender, what: str, commands: Sequence[Command], deadline: float) -> list[Any]:
+    """Runs idempotent commands in MULTI, also through an outage. Returns their replies, or raises the first error."""
     try:  # after a rejected MULTI, the commands would run one by one
         await sender.retry(partial(_exchange, sender.link, [], deadline), deadline)
     except redis.ResponseError as error:
         if "permission" in str(error):  # a rejected EXEC has the code EXECABORT
             error.args = (f"{error}: {what} needs +multi and +exec",)
         raise
-    await sender.write(what, partial(_exchange, sender.link, commands), deadline)
+    replies, _ = await sender.write(what, partial(_exchange, sender.link, commands), deadline)
+    return replies
 
 
-async def _exchange(link: Link, commands: Sequence[Command], deadline: float) -> None:
+async def _exchange(link: Link, commands: Sequence[Command], deadline: float) -> list[Any]:
     replies = await link.call_all([["MULTI"], *commands, ["EXEC"]], deadline)
-    if isinstance(replies[-1], list):
-        replies += replies.pop()
-    if errors := [reply for reply in replies if isinstance(reply, Exception)]:
+    results = replies[-1] if isinstance(replies[-1], list) else []
+    if errors := [reply for reply in replies + results if isinstance(reply, Exception)]:
         raise max(errors, key=may_have_run)
+    return results

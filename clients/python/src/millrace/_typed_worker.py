@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 from functools import partial
 
-from ._address import DEFAULT_URL, Address, Sentinel
+from ._address import DEFAULT_URL, Sentinel
 from ._checks import Duration, check, check_count, check_flag
 from ._job import Job
 from ._job_type import TypedHandler
@@ -53,7 +53,8 @@ class TypedWorker(BaseWorker):
             Settings(
                 retention, ack_wait=ack_wait, history=history, rate=rate, per_shard=per_shard, key_limit=tenant_limit
             ),
-            Address(url, sentinel),
+            url=url,
+            sentinel=sentinel,
             typed=TypedGroup(name, list(policies), attempts, order),
             keeps_results=True,
             concurrency=concurrency,

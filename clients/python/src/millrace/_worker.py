@@ -13,6 +13,7 @@ from ._consumer import Consumer
 from ._group import Group
 from ._handler import Handler, Runner
 from ._job import Job
+from ._job_workflow import JobWorkflows
 from ._policy import Policy
 from ._results import Results
 from ._settings import Filter, Retention, Settings
@@ -30,8 +31,9 @@ class BaseWorker:
         group: str,
         policy_of: Callable[[Job], Policy],
         settings: Settings,
-        address: Address,
         *,
+        url: str,
+        sentinel: Sentinel | None,
         typed: TypedGroup | None = None,
         keeps_results: bool,
         concurrency: int,
@@ -39,13 +41,14 @@ class BaseWorker:
         on_ready: Callable[[], object] | None,
         telemetry: bool,
     ) -> None:
+        address = Address(url, sentinel)
         check_count("concurrency", concurrency)
         drain_seconds = milliseconds("drain", drain) / 1000
         instruments = load_telemetry(telemetry, name, group)
 
         def new_consumer() -> Consumer:
             commands = Group(name, group, settings, address, typed)
-            runner = Runner(name, group, policy_of, instruments)
+            runner = Runner(name, group, policy_of, JobWorkflows(name, group, url, sentinel, telemetry), instruments)
             return Consumer(commands, runner, Results(commands, keeps_results), concurrency, drain_seconds, on_ready)
 
         self._new_consumer = new_consumer
@@ -164,7 +167,8 @@ class Worker(BaseWorker):
             group,
             lambda _: policy,
             settings,
-            Address(url, sentinel),
+            url=url,
+            sentinel=sentinel,
             keeps_results=bool(history),
             concurrency=concurrency,
             drain=drain,

@@ -1,19 +1,19 @@
 """Workflows: typed jobs that wait for other jobs."""
 
-import os
+import abc
 import time
-from collections import Counter
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, Generic, NoReturn, TypeVar
 
-from ._checks import Duration, check, check_flag, check_name, check_timeout
-from ._dependencies import step_name
+from ._checks import Duration, check, check_flag, check_timeout
 from ._link import run_blocking
 from ._sender import DEFAULT_TIMEOUT
 from ._typed_fields import encode_job
-
-MAX_DEPENDENCIES = 10_000
+from ._waits import deadline_of
+from ._workflow_draft import Draft, Step
+from ._workflow_operations import FIRST_PAGE, WorkflowOperations
+from ._workflow_status import StepStatus, WorkflowStatus
 
 Data = TypeVar("Data")
 
@@ -28,28 +28,23 @@ class StepType(Generic[Data]):
     name: str
 
 
-@dataclass(frozen=True, eq=False)
-class Step:
-    """A job of a workflow."""
-
-    id: str
-    """Identifies the job in result, job and abort: <workflow ID>/<type>/<number>."""
-
-
 @dataclass(frozen=True)
-class NewStep:
-    name: str
-    after: list[str]
-    always: bool
-    fields: dict[str, str]
+class Backend:
+    """The calls of a workflow to one queue. Their coroutines either all block, or all suspend."""
+
+    add: Callable[[Draft, float], Awaitable[None]]
+    operations: WorkflowOperations
 
 
 class _Builder:
-    def __init__(self, id: str | None, send: Callable[[str, list[NewStep], float], Coroutine[Any, Any, None]]) -> None:
-        self.id = os.urandom(16).hex() if id is None else check_name("the ID of the workflow", id)
-        self._send = send
-        self._steps: dict[Step, NewStep] = {}
-        self._counts: Counter[str] = Counter()
+    def __init__(self, draft: Callable[[], Draft], backend: Backend) -> None:
+        self._draft = draft
+        self._backend = backend
+        self._operations = backend.operations
+
+    @property
+    def id(self) -> str:
+        return self._draft().id
 
     def step(
         self,
@@ -69,46 +64,98 @@ class _Builder:
         """
         check(isinstance(type, StepType), "the type", "a JobType", type)
         fields = encode_job(type.name, data, key, None, priority, tenant)
-        step = Step(step_name(self.id, type.name, self._counts[type.name]))
-        self._steps[step] = NewStep(step.id, self._names_of(after), check_flag("always", always), fields)
-        self._counts[type.name] += 1
-        return step
-
-    def _names_of(self, after: Iterable[Step]) -> list[str]:
-        check(isinstance(after, Iterable), "after", "a list of steps", after)
-        names = {}
-        for step in after:
-            is_own = isinstance(step, Step) and step in self._steps
-            check(is_own, "each value of after", f"a step of workflow {self.id!r}", step)
-            names[step] = step.id
-        if len(names) > MAX_DEPENDENCIES:
-            raise ValueError(
-                f"after has {len(names)} steps; the limit is {MAX_DEPENDENCIES}: "
-                "let intermediate steps wait for parts of them"
-            )
-        return list(names.values())
+        return self._draft().append(type.name, fields, after, check_flag("always", always))
 
     async def _add(self, timeout: Duration) -> None:
         deadline = time.monotonic() + check_timeout(timeout)
-        if self._steps:
-            await self._send(self.id, list(self._steps.values()), deadline)
+        if self._draft().steps:
+            await self._backend.add(self._draft(), deadline)
 
 
 class Workflow(_Builder):
-    """Typed jobs with dependencies, which are added together. Queue.workflow returns it."""
+    """Typed jobs with dependencies. Queue.workflow and Job.workflow return it.
+
+    step and add build it. The other methods act on all its steps in the server, whoever has added them, and raise
+    UnknownWorkflowError if there are none. They need feature level 10.
+    """
 
     def add(self, *, timeout: Duration = DEFAULT_TIMEOUT) -> None:
-        """Adds all steps in one transaction.
+        """Adds all steps in one transaction. Raises WorkflowCancelledError if the workflow was cancelled.
 
         Within the group's history, a repeated call adds nothing, nor does another workflow with the same ID and steps.
         It retries through an outage until timeout, and raises UnknownOutcomeError if the steps may have been added.
         """
         run_blocking(self._add(timeout))
 
+    def status(self) -> WorkflowStatus:
+        """Returns the state of the workflow, and the numbers of its steps."""
+        return run_blocking(self._operations.status(self.id))
+
+    def steps(self) -> Iterator[StepStatus]:
+        """Yields each step, in byte order of the names. It reads them in pages."""
+        cursor: bytes | None = FIRST_PAGE
+        while cursor is not None:
+            steps, cursor = run_blocking(self._operations.page(self.id, cursor))
+            yield from steps
+
+    def wait(self, timeout: Duration | None = None) -> WorkflowStatus:
+        """Waits until the workflow has ended or is blocked, also through outages, and returns its status.
+
+        Only the state done means that every step has succeeded. Raises TimeoutError.
+        """
+        return run_blocking(self._operations.wait(self.id, deadline_of(timeout)))
+
+    def retry(self) -> int:
+        """Runs the dead and parked steps again, and returns their number, which can be too low after an outage."""
+        return run_blocking(self._operations.retry(self.id))
+
+    def cancel(self) -> bool:
+        """Cancels all steps except those with always. Returns False if the workflow had ended."""
+        return run_blocking(self._operations.cancel(self.id))
+
+    def forget(self) -> None:
+        """Removes an ended workflow from the history, so that its ID can be used again."""
+        run_blocking(self._operations.forget(self.id))
+
 
 class AsyncWorkflow(_Builder):
-    """Workflow for asyncio programs. AsyncQueue.workflow returns it."""
+    """Workflow for asyncio programs. AsyncQueue.workflow returns it, and so does awaiting Job.workflow."""
 
     async def add(self, *, timeout: Duration = DEFAULT_TIMEOUT) -> None:
         """See Workflow.add."""
         await self._add(timeout)
+
+    async def status(self) -> WorkflowStatus:
+        """See Workflow.status."""
+        return await self._operations.status(self.id)
+
+    async def steps(self) -> AsyncIterator[StepStatus]:
+        """See Workflow.steps."""
+        cursor: bytes | None = FIRST_PAGE
+        while cursor is not None:
+            steps, cursor = await self._operations.page(self.id, cursor)
+            for step in steps:
+                yield step
+
+    async def wait(self, timeout: Duration | None = None) -> WorkflowStatus:
+        """See Workflow.wait."""
+        return await self._operations.wait(self.id, deadline_of(timeout))
+
+    async def retry(self) -> int:
+        """See Workflow.retry."""
+        return await self._operations.retry(self.id)
+
+    async def cancel(self) -> bool:
+        """See Workflow.cancel."""
+        return await self._operations.cancel(self.id)
+
+    async def forget(self) -> None:
+        """See Workflow.forget."""
+        await self._operations.forget(self.id)
+
+
+class JobWorkflow(Workflow, abc.ABC):
+    """The Workflow that a job continues. An async handler awaits it, and gets an AsyncWorkflow with the same steps."""
+
+    @abc.abstractmethod
+    def __await__(self) -> Generator[Any, None, AsyncWorkflow]: ...
