@@ -34,7 +34,8 @@ class CancellationTest(Case):
         return end
 
     async def check_release_after(self, end: threading.Event) -> None:
-        await self.result(await self.queue.add({"n": 1}))
+        for n in range(2):  # a release never overlaps a read, so an early one would precede the second job
+            await self.result(await self.queue.add({"n": n}))
         self.assertEqual(self.pending(), 1)
 
         end.set()
