@@ -74,6 +74,25 @@
 //	outcomes   likewise, but returns for each its ID, state and result, and whether that was dropped
 //	fan-out    adds a workflow of as many echo jobs as its data says, and a results/% job after them;
 //	           fails in attempt 1, and then returns the ID of the last step
+//	fan-out-to like fan-out, but adds to the queue "<its own queue>.parts", with its job's ID as the
+//	           workflow ID, and returns the ID that the workflow reports
+//	continue   continues the workflow of its job. For the data n, it adds n echo steps with the data
+//	           0 to n-1, and calls add. It then asks for its job's workflow again, adds an echo step
+//	           with the data n that waits for the others, and calls add again. If n is odd, it then
+//	           fails in attempt 1 with the text "boom". It returns the ID of the workflow
+//
+// The op "workflow-op" calls the method "action" of the workflow "id", and prints JSON on one line:
+//
+//	status  {"id", "state", "steps", "done", "cancelled"}; the last two are from the counts
+//	wait    likewise, once the workflow has ended or is blocked
+//	steps   a list of {"name", "type", "state", "after"}; "after" is a list of names, possibly empty
+//	retry   the number of revived steps
+//	cancel  true, or false if the workflow had ended
+//	forget  null
+//
+// After "OK", the ops "workflow" and "workflow-op" print "!unknown-workflow" for the error of an
+// unknown workflow, and "!workflow-cancelled" for that of a cancelled one. The ops "result" and
+// "typed-result" print "!unknown" only for the error that the library has for an unknown job.
 //
 // The setting "filter" is a pattern for the field customer, or "unset". It changes the filter of a group
 // in use only with "replaceFilter".
