@@ -28,7 +28,7 @@ var layers = [][]string{
 	{"cmd", "examples", "integration"},
 	{"messaging/millracetest"},
 	{"server", "messaging"},
-	{"resp", "api"},
+	{"resp", "api", "internal/xqretry"},
 	{"commands", "replication"},
 	{"storage", "internal/state"},
 	{"groups", "rdb"},
@@ -47,7 +47,7 @@ var restrictedImports = map[string][]string{
 	"github.com/KimMachineGun/automemlimit":   {"internal/machine"},
 	"github.com/klauspost/compress":           {"replication/mesh", "server/backup", "server/backup/archive", "server/backup/chain", "storage/packs"},
 	"github.com/minio/minio-go":               {"server/backup/store/bucket"},
-	"github.com/redis/go-redis":               {"bench", "integration/node", "messaging/millrace", "messaging/eventstore", "messaging/bridge/systems", "examples/shop", "internal/redisconn", "internal/testing/goredis", "internal/xqreply", "server/xq", "cmd/millrace", "cmd/millrace/client", "server/migrate/redisimport", "server/web/console", "server/web/api", "server/web"},
+	"github.com/redis/go-redis":               {"bench", "integration/node", "messaging/millrace", "messaging/eventstore", "messaging/bridge/systems", "examples/shop", "internal/redisconn", "internal/testing/goredis", "internal/xqreply", "internal/xqretry", "server/xq", "cmd/millrace", "cmd/millrace/client", "server/migrate/redisimport", "server/web/console", "server/web/api", "server/web"},
 	"github.com/gomodule/redigo":              {}, // only a client under test
 	"google.golang.org/grpc":                  {"server/web/api", "api/millrace/v1", "bench"},
 	"google.golang.org/protobuf":              {"server/web/api", "api/millrace/v1", "api/apitest", "bench"},

@@ -18,5 +18,5 @@
 // use Do and Entry. Cmd stops reading an array at a nested error such as OOM, so EXEC needs
 // TxPipeline or a Duplex.
 //
-// Imported by cmd/millrace, internal/xqreply, messaging/internal/failover, server/xq, server/migrate/redisimport, server/web/loopback, server/web/console and server/web/api.
+// Imported by cmd/millrace, internal/xqreply, internal/xqretry, messaging/internal/failover, server/xq, server/migrate/redisimport, server/web/loopback, server/web/console and server/web/api.
 package redisconn
