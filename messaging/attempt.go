@@ -152,7 +152,7 @@ func (a *attempt) handleWithin(timeout time.Duration) error {
 	return err
 }
 
-// end sends the first outcome to the session. A later return of the handler only frees its slot.
+// end sends the first outcome to the session. A later return of the handler has no outcome.
 func (a *attempt) end(r result) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -162,7 +162,7 @@ func (a *attempt) end(r result) {
 		r.flight, r.value, r.valueErr = a.flight, a.result, a.resultErr
 		a.session.results <- r
 	case !r.stuck:
-		a.session.results <- result{}
+		a.session.results <- result{flight: a.flight, late: true}
 	}
 }
 
@@ -176,10 +176,13 @@ type stuckHandlers struct {
 func (s *session) collect(r result) {
 	f := r.flight
 	switch {
-	case f == nil:
+	case r.late:
 		s.stuck.count--
+		f.stuck--
+		s.ackIfCancelled(f)
 		return
 	case r.stuck:
+		f.stuck++
 		s.stuck = stuckHandlers{s.stuck.count + 1, time.Now()}
 		s.Logger.Warn("handler ignores its timeout, and keeps its slot", f.logArgs()...)
 	case r.err == nil:

@@ -239,3 +239,47 @@ func TestCancelledHandlersThatHangAttractNoMessages(t *testing.T) {
 		})
 	}
 }
+
+// ackTimingBroker is a cancellingBroker that sends the time of each acknowledgment of its consumer.
+type ackTimingBroker struct {
+	cancellingBroker
+	acked chan time.Time
+}
+
+func (b ackTimingBroker) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
+	source, err := b.cancellingBroker.Subscribe(ctx, s)
+	return ackTimingSource{source, b.acked}, err
+}
+
+type ackTimingSource struct {
+	messaging.Source
+	acked chan time.Time
+}
+
+func (s ackTimingSource) Ack(context.Context, ...*messaging.Delivery) error {
+	s.acked <- time.Now()
+	return nil
+}
+
+func TestCancelledMessageIsAcknowledgedWhenItsHandlerReturns(t *testing.T) {
+	for _, timeout := range []time.Duration{0, 20 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t, messaging.Message{ID: "C1"})
+			acked := make(chan time.Time, 2)
+			b.Broker = ackTimingBroker{cancellingBroker{b.broker}, acked}
+			b.Timeout = timeout
+			b.Handler = func(ctx context.Context, _ messaging.Message) error {
+				time.Sleep(time.Minute)
+				return context.Cause(ctx)
+			}
+
+			began := time.Now()
+			b.start()
+			if after := (<-acked).Sub(began); after != time.Minute {
+				t.Errorf("with the timeout %v, the acknowledgment comes after %v, want 1m", timeout, after)
+			}
+			time.Sleep(time.Minute)
+			b.end()
+		})
+	}
+}

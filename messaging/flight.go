@@ -20,6 +20,7 @@ type flight struct {
 	settled   bool  // counted in session.settled
 	lost      bool  // this consumer no longer holds the message
 	cancelled bool  // it is lost because the job was aborted
+	stuck     int   // handlers that still run, although their attempts have timed out
 	failures  int   // consecutive failures, including those that do not count as attempts
 	cancel    context.CancelCauseFunc
 	cause     error // of the last failure
@@ -133,7 +134,7 @@ func (s *session) finish(f *flight, err error) {
 	wasLast := limit > 0 && f.Attempt >= limit
 	switch {
 	case f.cancelled:
-		s.outcomes.acks = append(s.outcomes.acks, f)
+		s.ackIfCancelled(f)
 		s.leaveLane(f)
 	case f.lost:
 		s.drop(f)
@@ -142,6 +143,14 @@ func (s *session) finish(f *flight, err error) {
 		s.bury(f, withClass(err, class))
 	default:
 		s.retry(f, class, err)
+	}
+}
+
+// ackIfCancelled acknowledges a cancelled message, unless a handler still runs it. The server then
+// releases the jobs that clean up after it.
+func (s *session) ackIfCancelled(f *flight) {
+	if f.cancelled && !f.running && f.stuck == 0 {
+		s.outcomes.acks = append(s.outcomes.acks, f)
 	}
 }
 

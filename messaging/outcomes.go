@@ -219,7 +219,5 @@ func (s *session) lose(f *flight, cancelled bool) {
 		return
 	}
 	s.leaveLane(f)
-	if cancelled {
-		s.outcomes.acks = append(s.outcomes.acks, f)
-	}
+	s.ackIfCancelled(f)
 }

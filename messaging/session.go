@@ -57,11 +57,12 @@ type received struct {
 
 // result is the return value of a handler.
 type result struct {
-	flight   *flight // nil if a stuck handler has returned
+	flight   *flight
 	err      error
 	value    []byte // from SetResult
 	valueErr error  // from SetResultJSON
 	stuck    bool   // the handler has not returned
+	late     bool   // a stuck handler has returned
 }
 
 func newSession(c *Consumer, source Source) *session {
