@@ -7,6 +7,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 )
 
 const (
@@ -40,6 +42,8 @@ func (a *attempt) Value(key any) any {
 		return a
 	case sessionKey:
 		return a.session
+	case marks.JobTopicKey:
+		return a.flight.Topic
 	}
 	return a.Context.Value(key)
 }

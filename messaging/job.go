@@ -24,8 +24,13 @@ type JobBroker interface {
 var ErrNoQueue = errors.New("no consumer has set up the group")
 
 // ErrResultDropped is returned by Queue.Result for a job that has succeeded, but whose result was too
-// large to store or could not be encoded.
-var ErrResultDropped = errors.New("the job is done, but its result could not be stored")
+// large to store, could not be encoded, or was dropped to keep the history within its size limit.
+var ErrResultDropped = errors.New(
+	"the job is done, but its result was too large or invalid, or the history has dropped it to stay within HISTORYBYTES")
+
+// ErrJobUnknown is wrapped by the JobError for a job in the state JobUnknown. Unlike other jobs
+// without a result, it may have succeeded.
+var ErrJobUnknown = errors.New("the job is unknown: it never existed or was forgotten, and may have succeeded")
 
 // ErrNoHistory is wrapped by the error for an unknown job if its group has no History. The job may
 // have succeeded.
@@ -59,11 +64,14 @@ type Job struct {
 	// and feature level 10, and are known from the first delivery on.
 	Type    string
 	Started time.Time
+	// Name is that of the job's schedule or step, and Workflow is the ID of a step's workflow. They
+	// need feature level 10.
+	Name, Workflow string
 
 	Error         string // of the last failed attempt
 	Progress      string
 	Result        []byte
-	ResultDropped bool   // the job is done, but its result could not be stored, usually because it was too large
+	ResultDropped bool   // the job is done, but has no result; see ErrResultDropped
 	DeadID        string // the entry ID of the dead letter
 	RedrivenAs    string // the ID of the new job, if a redrive could not keep the ID
 	// Remaining is the number of jobs for which a scheduled job still waits. BlockedBy names one that has failed.
@@ -89,9 +97,17 @@ func (e *JobError) Error() string {
 	case e.Job.BlockedBy != "":
 		return fmt.Sprintf("the job is blocked: its dependency %s has failed", e.Job.BlockedBy)
 	case e.Job.State == JobUnknown:
-		return text + ": it does not exist, was cancelled before it was due, its queue was deleted, or the group's History does not cover when it finished"
+		return ErrJobUnknown.Error()
 	case e.Job.Error != "":
 		return text + ": " + e.Job.Error
 	}
 	return text
+}
+
+// Unwrap returns ErrJobUnknown for an unknown job, and otherwise nil.
+func (e *JobError) Unwrap() error {
+	if e.Job.State == JobUnknown {
+		return ErrJobUnknown
+	}
+	return nil
 }

@@ -51,7 +51,7 @@ func (q *Queue) Job(ctx context.Context, id string) (job Job, err error) {
 }
 
 // Result is like Wait, and returns what the handler has passed to SetResult, or nil. If that
-// could not be stored, the error is ErrResultDropped.
+// was dropped, the error is ErrResultDropped.
 func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 	job, err := q.Wait(ctx, id)
 	if job.ResultDropped {
@@ -62,7 +62,8 @@ func (q *Queue) Result(ctx context.Context, id string) ([]byte, error) {
 
 // Wait blocks until a job is done or ctx is done, and returns the job's status. It follows a job that
 // was redriven. If the job is dead, parked, cancelled, unknown or blocked by a failed dependency, the error
-// is a *JobError. A job becomes unknown if its queue is deleted.
+// is a *JobError. A job is unknown if it never existed, was cancelled before it was due, or has left
+// the History, or if its queue was deleted. The error then wraps ErrJobUnknown.
 //
 // It keeps waiting during an outage. If the group has no History, the error for an unknown job also
 // wraps ErrNoHistory: the job may have succeeded.

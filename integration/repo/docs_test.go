@@ -61,7 +61,7 @@ func TestCodeNamesPagesThatAreThere(t *testing.T) {
 	}
 }
 
-// The code of the patterns in messaging/README.md, and the test of typed jobs, is that of examples,
+// The code of the patterns in messaging/README.md, and the workflow and the test of typed jobs, is that of examples,
 // which run as tests. A whole program there is the file of an Example, but for the server's address.
 func TestCodeOfPatternsIsTested(t *testing.T) {
 	t.Chdir(root)
@@ -73,9 +73,9 @@ func TestCodeOfPatternsIsTested(t *testing.T) {
 		examples.WriteString(output.ReplaceAllString(plain(textOf(t, "messaging/"+file)), ""))
 	}
 	pages := textOf(t, "messaging/README.md")
-	_, jobTest, _ := strings.Cut(textOf(t, "docs/build/go.md"), "### Testing\n")
-	jobTest, _, _ = strings.Cut(jobTest, "\n## ")
-	pages += jobTest
+	_, typedJobs, _ := strings.Cut(textOf(t, "docs/build/go.md"), "### Workflows\n")
+	typedJobs, _, _ = strings.Cut(typedJobs, "\n## ")
+	pages += typedJobs
 	parts := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(pages, -1)
 	if len(parts) == 0 {
 		t.Error("the page has no code")

@@ -5,34 +5,17 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/millrace-io/millrace/messaging"
 )
-
-// The ID of a step is workflow/type/number, in all three languages. So the fields that the server adds
-// for the dependencies of a job reveal their types.
-
-var escapeType = strings.NewReplacer("%", "%25", "/", "%2F")
-
-func stepID(workflow, typeName string, number int) string {
-	return workflow + "/" + escapeType.Replace(typeName) + "/" + strconv.Itoa(number)
-}
-
-// numberOfStep returns the number in the ID of a step, if that has the given type.
-func numberOfStep(id, typeName string) (number uint64, ok bool) {
-	rest, last, _ := strings.CutLast(id, "/")
-	number, err := strconv.ParseUint(last, 10, 64)
-	return number, err == nil && strings.HasSuffix(rest, "/"+escapeType.Replace(typeName))
-}
 
 // Dependency is a step for which the current job has waited.
 type Dependency[Out any] struct {
 	ID     string
 	Result Out
 	// Err is a *messaging.JobError if the step has not succeeded. It wraps ErrResultDropped if the result
-	// was too large, also with those of the other steps: together they have at most 1 MiB.
+	// was dropped, or was too large with those of the other steps: together they have at most 1 MiB.
 	Err error
 
 	number uint64
@@ -41,7 +24,11 @@ type Dependency[Out any] struct {
 // Dependencies returns the steps of this type for which the job of a handler's context has waited, in the
 // order in which they were added to the workflow. Use it if the job is Always, or was run in spite of a failure.
 func (t Type[In, Out]) Dependencies(ctx context.Context) (all []Dependency[Out]) {
-	current, _ := ctx.Value(currentKey{}).(currentJob)
+	current, inHandler := ctx.Value(currentKey{}).(*currentJob)
+	if !inHandler {
+		return nil
+	}
+
 	for field, value := range current.headers {
 		outcome, id, _ := strings.Cut(field, ":")
 		number, isOwn := numberOfStep(id, t.Name)

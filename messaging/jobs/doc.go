@@ -15,7 +15,7 @@
 //	tenant    optional; a fair queue serves its values in turn
 //
 // A Workflow adds jobs that wait for others. The server gives each a field for every dependency, whose name
-// has the type of that step (dependencies.go).
+// has the type of that step (step_id.go).
 //
 // Results are JSON too. The consumer group is "workers". Options.ID becomes the IDMP ID of the type,
 // a space, and that ID, under the producer "jobs".

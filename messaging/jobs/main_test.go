@@ -87,7 +87,11 @@ func (s *fixture) awaitLog(text string) {
 // start runs a worker until stop is called or the test ends.
 func (s *fixture) start(w *jobs.Runner) (stop func()) {
 	w.Logger = slog.New(slog.NewTextHandler(s, nil))
-	m := messaging.Managed{Run: w.Run}
+	return s.run(w.Run)
+}
+
+func (s *fixture) run(worker func(context.Context) error) (stop func()) {
+	m := messaging.Managed{Run: worker}
 	must.OK(s.t, m.Start(s.t.Context()))
 	stop = func() { must.OK(s.t, m.Stop(context.Background())) }
 	s.t.Cleanup(stop)

@@ -25,18 +25,19 @@ type Type[In, Out any] struct {
 type None = struct{}
 
 // ErrResultDropped is returned by Result for a job that has succeeded, but whose result was too large
-// to store or could not be encoded.
+// to store, could not be encoded, or was dropped to keep the history within its size limit.
 var ErrResultDropped = messaging.ErrResultDropped
 
 // Result blocks until a job is done or ctx is done. If the job is dead, parked, cancelled, unknown or blocked,
 // the error is a *messaging.JobError. A job without a result has the zero value. From feature level 10,
 // a job of another type causes a permanent error.
 //
-// Result keeps waiting during an outage. It returns ErrResultDropped if the result was too large
-// or could not be encoded. A job that was cancelled before it was due is unknown. So is a finished
-// job in a group without a history, and the error then also wraps messaging.ErrNoHistory. For a
-// step of a Workflow, Result returns as soon as the step is blocked; Job.BlockedBy then names the
-// failed dependency, and Job.Remaining counts those that have not succeeded.
+// Result keeps waiting during an outage. It returns ErrResultDropped if the job is done, but its
+// result is not stored. The error for an unknown job wraps messaging.ErrJobUnknown: it never existed,
+// was cancelled before it was due, or has left the history, so it may have succeeded. In a group
+// without a history, the error also wraps messaging.ErrNoHistory. For a step of a Workflow, Result
+// returns as soon as the step is blocked; Job.BlockedBy then names the failed dependency, and
+// Job.Remaining counts those that have not succeeded.
 func (t Type[In, Out]) Result(ctx context.Context, q *Queue, id string) (result Out, err error) {
 	job, err := q.status.Wait(ctx, id)
 	if failed, is := errors.AsType[*messaging.JobError](err); is {

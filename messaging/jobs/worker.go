@@ -79,7 +79,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	c := messaging.Consumer{
 		Broker: r.queue.broker, Topics: []string{r.queue.name}, Group: Group,
 		Types: slices.Collect(maps.Keys(types)), Policy: types.policy, Classify: messaging.ClassifyMarked,
-		Handler:     func(ctx context.Context, m messaging.Message) error { return types[typeOf(&m)].run(ctx, m) },
+		Handler:     func(ctx context.Context, m messaging.Message) error { return types[typeOf(&m)].run(ctx, r.queue, m) },
 		Retry:       messaging.Retry{Attempts: types.mostAttempts(), Min: defaultMinBackoff, Max: defaultMaxBackoff},
 		Concurrency: concurrency, Prefetch: cmp.Or(r.Prefetch, concurrency), Drain: r.Drain,
 		Logger: cmp.Or(r.Logger, slog.Default()), RetryLevel: slog.LevelWarn,
@@ -139,37 +139,15 @@ func (hs handlers) mostAttempts() (most int) {
 func (hs handlers) policy(m messaging.Message) messaging.Policy { return hs[typeOf(&m)].policy }
 
 // run is called with the zero Handler for an entry without a type.
-func (h Handler) run(ctx context.Context, m messaging.Message) error {
+func (h Handler) run(ctx context.Context, q *Queue, m messaging.Message) error {
 	if h.name == "" {
 		return messaging.Permanent(errors.New("not a typed job: it needs the fields type and data"))
 	}
 
 	info := Info{ID: messaging.JobID(ctx), Type: h.name, Key: m.Key, Tenant: m.Headers[fieldTenant], Attempt: m.Attempt}
-	return h.handle(context.WithValue(marks.WithJobType(ctx, h.name), currentKey{}, currentJob{info, m.Headers}), m)
+	current := &currentJob{Info: info, headers: m.Headers, queue: q}
+	return h.handle(context.WithValue(marks.WithJobType(ctx, h.name), currentKey{}, current), m)
 }
 
 // typeOf returns the type of a job. An entry without the field data has no headers, and so no type.
 func typeOf(m *messaging.Message) string { return m.Headers[fieldType] }
-
-// Info describes the job that a handler is running.
-type Info struct {
-	ID      string // the same in every attempt; for a delayed or recurring job, not the ID that Add returns
-	Type    string
-	Key     string
-	Tenant  string
-	Attempt int // from 1
-}
-
-type currentKey struct{}
-
-// currentJob is the value of currentKey in a handler's context.
-type currentJob struct {
-	Info
-	headers map[string]string
-}
-
-// Current returns the job of a handler's context. Outside a handler, it returns the zero value.
-func Current(ctx context.Context) Info {
-	current, _ := ctx.Value(currentKey{}).(currentJob)
-	return current.Info
-}

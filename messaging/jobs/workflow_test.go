@@ -53,7 +53,6 @@ func TestAStepGetsTheTypedResultsOfItsDependencies(t *testing.T) {
 func TestARetriedHandlerFansOutOnce(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
-	split := jobs.Type[string, string]{Name: "split", Retry: messaging.Retry{Min: 1, Max: 1}}
 	var parts atomic.Int32
 	s.work(join.Handle(joins), echo.Handle(func(_ context.Context, text string) (string, error) {
 		parts.Add(1)
@@ -131,6 +130,15 @@ func TestInvalidWorkflowsAddNothing(t *testing.T) {
 		"not a sharded topic": {setup: []string{"XQ.TOPIC jobs KEY key"}},
 		"requires HISTORY":    {setup: []string{"XGROUP CREATE jobs workers 0 MKSTREAM", "XQ.SET jobs GROUP workers ACKWAIT 1000"}},
 		"needs +@transaction": {setup: []string{"ACL SETUSER default -multi"}},
+		"200500 dependencies in all; the limit is 200000": {build: func(w, _ *jobs.Workflow) {
+			var stage []*jobs.Step
+			for range 500 {
+				stage = append(stage, echo.Step(w, ""))
+			}
+			for range 401 {
+				join.Step(w, "", append(stage, stage[0])...)
+			}
+		}},
 		"the limit is 10000": {build: func(w, _ *jobs.Workflow) {
 			many := make([]*jobs.Step, 10_001)
 			for i := range many {

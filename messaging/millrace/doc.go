@@ -30,5 +30,5 @@
 //  4. A member changes the filter of a group in use only with Rules.ReplaceFilter. It neither processes nor
 //     acknowledges a message that is meant for another member.
 //
-// It imports messaging, failover, marks, errcode, groupfilter and xqreply.
+// It imports messaging, failover, marks, errcode, groupfilter, xqreply and xqretry.
 package millrace

@@ -105,7 +105,8 @@ func jobOf(reply *redis.Cmd) (messaging.Job, error) {
 	}
 	job := messaging.Job{
 		ID: j.ID, State: messaging.JobState(j.State), Consumer: j.Consumer, Due: optionalTime(j.Due), Finished: optionalTime(j.Finished),
-		Type: j.Type, Started: optionalTime(j.Started),
+		Type: j.Type, Started: optionalTime(j.Started), Name: j.Name, Workflow: j.Workflow,
+		Attempts: int(orZero(j.Attempts)), Progress: orZero(j.Progress),
 		Error: j.Error, ResultDropped: j.ResultDropped, DeadID: j.DeadID, RedrivenAs: j.RedrivenAs,
 	}
 	if j.Waits != nil {
@@ -114,16 +115,17 @@ func jobOf(reply *redis.Cmd) (messaging.Job, error) {
 	if j.Blocked() {
 		job.BlockedBy = cmp.Or(*j.Waits.BlockedBy, `""`)
 	}
-	if j.Attempts != nil {
-		job.Attempts = int(*j.Attempts)
-	}
-	if j.Progress != nil {
-		job.Progress = *j.Progress
-	}
 	if j.Result != nil {
 		job.Result = []byte(*j.Result)
 	}
 	return job, err
+}
+
+func orZero[T any](optional *T) (value T) {
+	if optional != nil {
+		return *optional
+	}
+	return value
 }
 
 // optionalTime converts Unix ms, where 0 means no time.

@@ -13,7 +13,7 @@ import (
 	"github.com/millrace-io/millrace/messaging"
 )
 
-// waitSlots limits the connections that waits for jobs take from the pool. A few waits block in the
+// waitSlots limits the connections that waits for jobs and workflows take from the pool. A few waits block in the
 // server, and the others take turns to poll. The channels are semaphores, and are never closed.
 type waitSlots struct {
 	blocking, polling chan struct{}
@@ -37,7 +37,7 @@ func newWaitSlots(c redis.UniversalClient) *waitSlots {
 	return w
 }
 
-// acquire returns the semaphore in which it has taken a slot, and the options for XQ.JOB.
+// acquire returns the semaphore in which it has taken a slot, and the options for the command.
 func (w *waitSlots) acquire(ctx context.Context) (slot chan struct{}, options []any, err error) {
 	select {
 	case w.blocking <- struct{}{}:
@@ -52,25 +52,40 @@ func (w *waitSlots) acquire(ctx context.Context) (slot chan struct{}, options []
 	}
 }
 
-// AwaitJob implements messaging.JobBroker. It waits up to a second, or 8 s for a scheduled job.
-func (b *Broker) AwaitJob(ctx context.Context, topic, group, id string) (messaging.Job, error) {
-	slot, options, err := b.waits.acquire(ctx)
+// inWaitSlot calls ask with the option BLOCK, or with none if it must poll. It returns as soon as ctx
+// is done, although go-redis does not interrupt a command then.
+func inWaitSlot[T any](ctx context.Context, w *waitSlots, ask func(context.Context, []any) (T, error)) (_ T, blocked bool, _ error) {
+	slot, options, err := w.acquire(ctx)
 	if err != nil {
-		return messaging.Job{}, err
+		return *new(T), false, err
 	}
-	var job messaging.Job
+
+	var reply T
 	done := make(chan struct{})
-	go func() { // go-redis does not interrupt a command when its context is cancelled
+	go func() {
 		defer close(done)
-		job, err = b.findJob(context.WithoutCancel(ctx), topic, group, id, options...)
+		reply, err = ask(context.WithoutCancel(ctx), options)
 		<-slot
 	}()
+
 	select {
 	case <-done:
+		return reply, options != nil, err
 	case <-ctx.Done():
-		return messaging.Job{}, context.Cause(ctx)
+		return *new(T), false, context.Cause(ctx)
 	}
-	hasWaited := err == nil && options != nil && waitsForOthers(job)
+}
+
+// AwaitJob implements messaging.JobBroker. It waits up to a second, or 8 s for a scheduled job.
+func (b *Broker) AwaitJob(ctx context.Context, topic, group, id string) (messaging.Job, error) {
+	job, blocked, err := inWaitSlot(ctx, b.waits, func(ctx context.Context, options []any) (messaging.Job, error) {
+		return b.findJob(ctx, topic, group, id, options...)
+	})
+	if err != nil && ctx.Err() != nil { // the server is not at fault
+		return job, err
+	}
+
+	hasWaited := err == nil && blocked && waitsForOthers(job)
 	if job.State == messaging.JobScheduled && job.BlockedBy == "" && !hasWaited {
 		syncx.Sleep(ctx, b.waits.scheduled.pause(job.Due))
 	}

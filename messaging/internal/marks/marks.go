@@ -39,6 +39,15 @@ func JobType(ctx context.Context) string {
 	return name
 }
 
+// JobTopicKey is the key for which a handler's context has the topic of its message.
+type JobTopicKey struct{}
+
+// JobTopic returns the topic of the message whose handler has this context, or "".
+func JobTopic(ctx context.Context) string {
+	topic, _ := ctx.Value(JobTopicKey{}).(string)
+	return topic
+}
+
 type shardKeyKey struct{ topic string }
 
 // WithShardKey returns a context in which a missing topic gets this KEY, if it is created with shards.
