@@ -95,7 +95,8 @@ type request struct {
 	Priority int    `json:"priority,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
 
-	Steps []workflowStep `json:"steps,omitempty"`
+	Steps  []workflowStep `json:"steps,omitempty"`
+	Action string         `json:"action,omitempty"`
 }
 
 // driver is a worker under test, and the producer that belongs to it.

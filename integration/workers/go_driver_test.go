@@ -60,6 +60,10 @@ func answerRequests(call func(context.Context, request) (any, error)) error {
 		switch result, err := call(context.Background(), r); {
 		case errors.Is(err, messaging.ErrUnconfirmed):
 			fmt.Println("UNKNOWN")
+		case errors.Is(err, messaging.ErrUnknownWorkflow):
+			fmt.Println("OK !unknown-workflow")
+		case errors.Is(err, messaging.ErrWorkflowCancelled):
+			fmt.Println("OK !workflow-cancelled")
 		case err != nil:
 			fmt.Println("ERROR", err)
 		default:
@@ -239,7 +243,9 @@ func describeEnd(err error) string {
 		return "!dropped"
 	case errors.Is(err, messaging.ErrNoHistory):
 		return "!no history"
-	case hasFailed:
+	case errors.Is(err, messaging.ErrJobUnknown):
+		return "!unknown"
+	case hasFailed && failed.Job.State != messaging.JobUnknown:
 		return "!" + string(failed.Job.State)
 	}
 	return ""

@@ -34,6 +34,7 @@ func typedWorker(b *millrace.Broker, s settings) *jobs.Runner {
 	twice := retry
 	twice.Attempts = 2
 	queue, countdown := typedQueue(b, s), jobs.Type[int, int]{Name: "countdown", Retry: retry}
+	parts := typedProducer{jobs.NewQueue(b, s.Stream+".parts")}
 	all := map[string]jobs.Handler{
 		"countdown": countdown.Handle(func(ctx context.Context, n int) (_ int, err error) {
 			if n > 0 {
@@ -41,15 +42,17 @@ func typedWorker(b *millrace.Broker, s settings) *jobs.Runner {
 			}
 			return n, err
 		}),
-		"fan-out":   jobs.Type[int, string]{Name: "fan-out", Retry: retry}.Handle(typedProducer{queue}.fanOut),
-		"results/%": jobs.Type[string, []json.RawMessage]{Name: "results/%", Retry: retry}.Handle(resultsOfType),
-		"outcomes":  jobs.Type[string, [][]any]{Name: "outcomes", Retry: retry}.Handle(outcomesOfType),
-		"echo":      anyJob{Name: "echo", Retry: retry}.Handle(echo),
-		"tenant":    jobs.Type[any, string]{Name: "tenant", Retry: retry}.Handle(tenantOfJob),
-		"increment": jobs.Type[*big.Int, *big.Int]{Name: "increment", Retry: retry}.Handle(increment),
-		"native":    jobs.Type[any, nativeValues]{Name: "native", Retry: retry}.Handle(native),
-		"strict":    jobs.Type[goJob, *string]{Name: "strict", Retry: twice, Timeout: millis(s.TimeoutMs)}.Handle(step),
-		"step":      jobs.Type[goJob, *string]{Name: "step", Retry: retry}.Handle(step),
+		"fan-out":    jobs.Type[int, string]{Name: "fan-out", Retry: retry}.Handle(typedProducer{queue}.fanOut),
+		"fan-out-to": jobs.Type[int, string]{Name: "fan-out-to", Retry: retry}.Handle(parts.fanOutTo),
+		"continue":   jobs.Type[int, string]{Name: "continue", Retry: retry}.Handle(continueWorkflow),
+		"results/%":  jobs.Type[string, []json.RawMessage]{Name: "results/%", Retry: retry}.Handle(resultsOfType),
+		"outcomes":   jobs.Type[string, [][]any]{Name: "outcomes", Retry: retry}.Handle(outcomesOfType),
+		"echo":       anyJob{Name: "echo", Retry: retry}.Handle(echo),
+		"tenant":     jobs.Type[any, string]{Name: "tenant", Retry: retry}.Handle(tenantOfJob),
+		"increment":  jobs.Type[*big.Int, *big.Int]{Name: "increment", Retry: retry}.Handle(increment),
+		"native":     jobs.Type[any, nativeValues]{Name: "native", Retry: retry}.Handle(native),
+		"strict":     jobs.Type[goJob, *string]{Name: "strict", Retry: twice, Timeout: millis(s.TimeoutMs)}.Handle(step),
+		"step":       jobs.Type[goJob, *string]{Name: "step", Retry: retry}.Handle(step),
 	}
 
 	var handlers []jobs.Handler
@@ -108,43 +111,13 @@ func outcomesOfType(ctx context.Context, name string) (outcomes [][]any, _ error
 
 type typedProducer struct{ queue *jobs.Queue }
 
-func (p typedProducer) fanOut(ctx context.Context, count int) (string, error) {
-	w := p.queue.Workflow(jobs.Current(ctx).ID)
-	var parts []*jobs.Step
-	for n := range count {
-		parts = append(parts, jobs.Type[int, int]{Name: "echo"}.Step(w, n))
-	}
-	last := jobs.Type[string, []int]{Name: "results/%"}.Step(w, "echo", parts...)
-	if err := w.Add(ctx); err != nil {
-		return "", err
-	}
-	if jobs.Current(ctx).Attempt == 1 {
-		return "", errors.New("boom")
-	}
-	return last.ID(), nil
-}
-
-func (p typedProducer) addWorkflow(ctx context.Context, r request) (string, error) {
-	w := p.queue.Workflow(r.ID)
-	var added []*jobs.Step
-	for _, s := range r.Steps {
-		var after []*jobs.Step
-		for _, i := range s.After {
-			after = append(after, added[i])
-		}
-		step := anyJob{Name: s.Type}.Step(w, json.RawMessage(s.Data), after...)
-		step.Always = s.Always
-		step.Tenant = s.Tenant
-		added = append(added, step)
-	}
-	return added[len(added)-1].ID(), w.Add(ctx)
-}
-
 func (p typedProducer) call(ctx context.Context, r request) (any, error) {
 	kind := anyJob{Name: r.Type}
 	switch r.Op {
 	case "workflow":
 		return p.addWorkflow(ctx, r)
+	case "workflow-op":
+		return p.operate(ctx, r)
 	case "abort":
 		return p.queue.Abort(ctx, r.ID)
 	case "typed-add":

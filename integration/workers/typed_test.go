@@ -52,7 +52,7 @@ func TestTypedJobsAcrossLanguages(t *testing.T) {
 	t.Parallel()
 	addr := node.Standalone(t, "--partitions", "2")
 	all := []driver{goLibrary, nodeJS, pythonPlain, pythonAsync}
-	for i, s := range slices.Concat(typedScenarios, workflowScenarios, sharingScenarios) {
+	for i, s := range slices.Concat(typedScenarios, workflowScenarios, sharingScenarios, wholeWorkflowScenarios) {
 		inGate := []string{goLibrary.name, nodeJS.name, all[2+i%2].name}
 		for j, producer := range all {
 			for k, worker := range all {

@@ -27,8 +27,10 @@ var workflowScenarios = []typedScenario{
 	{name: "workflow cancelled before the first worker", run: workflowEarlyCancellation, streamOnly: true},
 }
 
+const workflowID = "w/1"
+
 func workflowOf(steps ...workflowStep) request {
-	return request{Op: "workflow", ID: "w/1", Steps: steps}
+	return request{Op: "workflow", ID: workflowID, Steps: steps}
 }
 
 func workflowResults(q *queue, producer driver) {
@@ -83,10 +85,11 @@ func workflowFailure(q *queue, producer driver) {
 }
 
 func workflowEarlyCancellation(q *queue, producer driver) {
-	q.produce(producer, workflowOf(
+	add := workflowOf(
 		workflowStep{Type: "echo", Data: "0"},
 		workflowStep{Type: "echo", Data: "1", After: []int{0}},
-		workflowStep{Type: "outcomes", Data: `"echo"`, After: []int{1}, Always: true}))
+		workflowStep{Type: "outcomes", Data: `"echo"`, After: []int{1}, Always: true})
+	q.produce(producer, add)
 	q.await(func() error { // XQ.CANCEL no longer finds a step that has an entry
 		if n := q.do("XLEN", q.settings.Stream); n != int64(1) {
 			return fmt.Errorf("%v steps have an entry, want 1", n)
@@ -98,7 +101,10 @@ func workflowEarlyCancellation(q *queue, producer driver) {
 	}
 	q.wantResults(producer, []string{"w/1/echo/1"}, []string{"!cancelled"})
 	q.start()
-	q.wantResults(producer, []string{"w/1/outcomes/0"}, []string{`[["w/1/echo/1", "cancelled", null, false]]`})
+	q.wantAnswers(producer,
+		exchange{request{Op: "typed-result", ID: "w/1/outcomes/0"}, [][]any{{"w/1/echo/1", "cancelled", nil, false}}},
+		exchange{operation("wait"), workflowSummary{workflowID, "incomplete", 3, 1, 2}},
+		exchange{add, "!workflow-cancelled"})
 	q.awaitDone(1)
 }
 
