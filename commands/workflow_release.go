@@ -36,7 +36,6 @@ func releaseNext(c *Call, key []byte, k *keyspace.Key, s *keyspace.StreamValue) 
 	next := w.NextReady()
 	if n, ok := stepName(c, next.Name, next.Fields); ok && w.Step(next.Name) == nil && !w.IsForgetting(n.Workflow) {
 		trackStep(c, s, next, n.Workflow) // it was added at a lower level
-		adoptDependencies(c, s, next, n.Workflow)
 	}
 
 	j, after, cost := w.Release(hostOf(c, s))

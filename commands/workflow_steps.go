@@ -57,13 +57,6 @@ func trackStep(c *Call, s *keyspace.StreamValue, j *workflow.Job, id string) {
 	}
 }
 
-// adoptDependencies tracks the dependencies of a step whose names denote its workflow, such as imported ones.
-func adoptDependencies(c *Call, s *keyspace.StreamValue, j *workflow.Job, id string) {
-	for _, name := range j.After {
-		adoptStep(c, s, id, name, j.Group)
-	}
-}
-
 // maxAdopted is how many names adoptSteps visits in each index. It is part of the replicated behavior.
 const maxAdopted = 10_000
 

@@ -194,9 +194,9 @@ func scheduleAfter(c *Call, k *keyspace.Key, s *keyspace.StreamValue, o *schedul
 			if _, imported := o.after.imported[d.Name]; imported && !d.State.Final() && !d.Deleted && !d.ID.IsZero() {
 				recordName(c, s, d.Name, d.ID)
 			}
-		}
-		if isStep {
-			adoptDependencies(c, s, &j, name.Workflow)
+			if isStep && d.Step == nil { // such as an imported one
+				adoptStep(c, s, name.Workflow, d.Name, d.Group)
+			}
 		}
 		c.DB.Touch(k)
 	}
@@ -240,11 +240,12 @@ func (a *afterOptions) dependency(c *Call, s *keyspace.StreamValue, g *groups.Gr
 	d, w := workflow.Dependency{Key: workflow.Key{Name: name, Group: a.group}}, s.Workflows()
 	_, cancelled := w.CancelledAt(name, c.Now)
 	imported, isImported := a.imported[name]
+	known := w.Dependency(d.Key)
 	switch e, j := s.Scheduled().Get(name), w.Job(name); {
 	case name == string(c.Args[2]): // an earlier job may have had the name
 		return d, fmt.Errorf("ERR the job '%s' cannot wait for itself", Quoted(c.Args[2]))
-	case w.Dependency(d.Key) != nil:
-		d = *w.Dependency(d.Key)
+	case known != nil:
+		d = *known
 		if d.Step != nil && d.Dropped && g != nil { // a step keeps its result only while it is awaited
 			if result := groups.Finished(g, d.ID, c.Now).Result; result != nil {
 				d.Result, d.Dropped = *result, false

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -39,6 +40,9 @@ var xqWorkflowHelpLines = []string{
 	"STEPS <key> <workflow> [FAILED] [COUNT <count>] [CURSOR <cursor>]",
 	"    Show the steps of a workflow.",
 }
+
+// errNoWorkflowsYet is for reads, which the feature level does not stop. They would report every workflow as unknown.
+var errNoWorkflowsYet = errors.New("ERR XQ.WORKFLOW is not available yet: it needs feature level 10, which millrace cluster upgrade enables")
 
 var workflowArgument = Argument{Name: "workflow", Type: "string"}
 
@@ -121,6 +125,9 @@ func workflowToChange(c *Call) (*keyspace.Key, *keyspace.StreamValue, *workflow.
 
 // workflowIn returns the workflow that a subcommand names. s may be nil.
 func workflowIn(c *Call, s *keyspace.StreamValue) (f *workflow.Flow, err error) {
+	if c.Level < feature.WholeWorkflows {
+		return nil, errNoWorkflowsYet
+	}
 	if s != nil {
 		f = s.Workflows().Flow(string(c.Args[3]))
 	}

@@ -82,6 +82,9 @@ func parseWorkflowPage(options [][]byte, restriction string) (o pageQuery, err e
 }
 
 func runXQWorkflowList(c *Call, o pageQuery) error {
+	if c.Level < feature.WholeWorkflows {
+		return errNoWorkflowsYet
+	}
 	s, err := c.Stream(c.Args[2])
 	if err != nil {
 		return err
@@ -89,7 +92,8 @@ func runXQWorkflowList(c *Call, o pageQuery) error {
 
 	p := newPage(c, o.count)
 	add := func(prefix string) {
-		if s == nil || p.next != LastJobsCursor || o.from > prefix && !strings.HasPrefix(o.from, prefix) {
+		isPassed := o.from > prefix && !strings.HasPrefix(o.from, prefix)
+		if s == nil || p.next != LastJobsCursor || isPassed {
 			return
 		}
 		for f := range s.Workflows().Unfinished(prefix == blockedCursor, max(o.from, prefix)[len(prefix):]) {

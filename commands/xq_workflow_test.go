@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
@@ -170,6 +171,7 @@ func TestAWorkflowOfLevel9IsTrackedFromItsNextChange(t *testing.T) {
 			m.setLevel(feature.WholeWorkflows - 1)
 			m.expect(t, flowIDs.Replace(flowQueue+"\n"+flowChain+"\nR w\nXACK jobs g #a\nPASS 0\nR w"))
 			m.lacks(t, flowIDs.Replace("XQ.JOB jobs g #b"), `"name"`)
+			m.expect(t, flowInfo+"is not available yet\nXQ.WORKFLOW LIST jobs => is not available yet")
 
 			m.setLevel(feature.Newest)
 			m.expect(t, flowIDs.Replace(`XQ.JOB jobs g #b => "name", "w/b/0", "workflow", "w"`+"\n"+change))
@@ -263,4 +265,40 @@ func TestAReleaseWaitsOnlyForDeliverableEntriesAndWhileMemoryIsScarce(t *testing
 
 	used = 42
 	m.expect(t, "PASS 0\nXLEN jobs => 402")
+}
+
+// BenchmarkWorkflow adds two stages of steps, and runs them. Each of the second waits for some of the first.
+func BenchmarkWorkflow(b *testing.B) {
+	for _, shape := range []struct{ width, dependencies int }{{5000, 1}, {447, 447}} {
+		b.Run(fmt.Sprintf("width=%d/dependencies=%d", shape.width, shape.dependencies), func(b *testing.B) {
+			var first []string
+			var adds [][]string
+			for i := range shape.width {
+				first = append(first, fmt.Sprint("w/a/", i))
+				adds = append(adds, strings.Fields(addStep(first[i])))
+			}
+			for i := range shape.width {
+				from := min(i, shape.width-shape.dependencies)
+				adds = append(adds, strings.Fields(addStep(fmt.Sprint("w/b/", i), first[from:from+shape.dependencies]...)))
+			}
+
+			var adding time.Duration
+			for b.Loop() {
+				m := &queueMachine{applier: applierAt(feature.Newest)}
+				m.do("XGROUP", "CREATE", "jobs", "g", "0", "MKSTREAM")
+				m.do("XQ.SET", "jobs", "GROUP", "g", "ACKWAIT", "600000", "HISTORY", "600000")
+				began := time.Now()
+				for _, add := range adds {
+					m.applier.do(add...)
+				}
+				adding += time.Since(began)
+
+				for range 2 {
+					m.pass(0)
+					m.runSteps(shape.width, "r")
+				}
+			}
+			b.ReportMetric(adding.Seconds()*1000/float64(b.N), "ms/add")
+		})
+	}
 }

@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"cmp"
 	"math"
 	"strings"
 
@@ -47,7 +46,10 @@ func (s State) Final() bool { return s == Done || s == Cancelled }
 type Key struct{ Name, Group string }
 
 func (k Key) compare(other Key) int {
-	return cmp.Or(strings.Compare(k.Name, other.Name), strings.Compare(k.Group, other.Group))
+	if order := strings.Compare(k.Name, other.Name); order != 0 {
+		return order
+	}
+	return strings.Compare(k.Group, other.Group)
 }
 
 // Dependency is a job that others wait for, or a step of a workflow.
@@ -60,6 +62,14 @@ type Dependency struct {
 	Result  string // kept only while jobs wait for it
 	Step    *Step  // nil unless it belongs to a workflow
 	edges   int
+}
+
+// lessByID orders dependencies by entry. The comparisons of this package avoid cmp.Or, which would compare all strings each time.
+func lessByID(a, b *Dependency) bool {
+	if a.ID != b.ID {
+		return a.ID.Less(b.ID)
+	}
+	return a.Key.compare(b.Key) < 0
 }
 
 func (d *Dependency) size() int64 {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"math"
-	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
 )
@@ -125,10 +124,15 @@ type phased struct {
 }
 
 func (p phased) less(other phased) bool {
-	return cmp.Or(
-		cmp.Compare(p.phase, other.phase), strings.Compare(p.group, other.group),
-		cmp.Compare(p.finished, other.finished), strings.Compare(p.id, other.id),
-	) < 0
+	switch {
+	case p.phase != other.phase:
+		return p.phase < other.phase
+	case p.group != other.group:
+		return p.group < other.group
+	case p.finished != other.finished:
+		return p.finished < other.finished
+	}
+	return p.id < other.id
 }
 
 func (f *Flow) phased() phased {

@@ -1,10 +1,8 @@
 package workflow
 
 import (
-	"cmp"
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/trees"
@@ -74,15 +72,14 @@ type Host interface {
 
 // New returns an empty graph.
 func New() *Graph {
-	byID := func(a, b *Dependency) bool { return cmp.Or(a.ID.Compare(b.ID), a.Key.compare(b.Key)) < 0 }
 	return &Graph{
 		phases:       trees.New(phased.less),
 		steps:        trees.New(member.less),
 		spared:       trees.New(member.less),
-		finalSteps:   trees.New(byID),
+		finalSteps:   trees.New(lessByID),
 		dependencies: trees.New(func(a, b *Dependency) bool { return a.Key.compare(b.Key) < 0 }),
-		byID:         trees.New(byID),
-		edges:        trees.New(func(a, b edge) bool { return cmp.Or(a.on.compare(b.on), strings.Compare(a.job, b.job)) < 0 }),
+		byID:         trees.New(lessByID),
+		edges:        trees.New(edge.less),
 		blockers:     trees.New(func(a, b blocker) bool { return a.job < b.job || a.job == b.job && a.name < b.name }),
 		queued:       trees.New(func(a, b edge) bool { return a.on.compare(b.on) < 0 }),
 		records:      newRecords(),

@@ -69,6 +69,13 @@ type edge struct {
 	seen outcome
 }
 
+func (e edge) less(other edge) bool {
+	if order := e.on.compare(other.on); order != 0 {
+		return order < 0
+	}
+	return e.job < other.job
+}
+
 // blocker is an edge that has seen a failure.
 type blocker struct{ job, name string }
 
@@ -116,6 +123,7 @@ func (w *Graph) BlockedBy(j *Job) (name string, blocked bool) {
 func (w *Graph) Add(j Job, after []Dependency, h Host) {
 	j.order, j.open, j.After = w.nextOrder, len(after), make([]string, len(after))
 	w.nextOrder++
+	allOpen := true
 	for i, d := range after {
 		old := w.Dependency(d.Key)
 		switch given := d; {
@@ -130,11 +138,14 @@ func (w *Graph) Add(j Job, after []Dependency, h Host) {
 		d.edges++
 		w.replaceDependency(old, &d)
 		j.After[i] = d.Name
+		allOpen = allOpen && d.State == Open
 		trees.Of(w.edges).Set(edge{on: d.Key, job: j.Name})
 	}
 	w.insert(&j)
 	h.Changed(j.Name)
-	w.refresh(&j, h)
+	if !allOpen {
+		w.refresh(&j, h)
+	}
 }
 
 func (w *Graph) insert(j *Job) {

@@ -40,7 +40,10 @@ func (s *Step) size() int64 {
 type member struct{ workflow, name string }
 
 func (m member) less(other member) bool {
-	return cmp.Or(strings.Compare(m.workflow, other.workflow), strings.Compare(m.name, other.name)) < 0
+	if order := strings.Compare(m.workflow, other.workflow); order != 0 {
+		return order < 0
+	}
+	return m.name < other.name
 }
 
 // Died reports whether the step is dead, or was so when it was cancelled.
