@@ -73,3 +73,21 @@ func TestSuccessorNeedsTheContextOfItsHandler(t *testing.T) {
 		s.wantDeliveries(3)
 	})
 }
+
+func TestJobOfAnotherQueueIsNoPredecessor(t *testing.T) {
+	t.Parallel()
+	const id = "9000000000000-1" // of the delayed job, and of the job in queue a
+	s := newFixture(t, "XADD jobs 9000000000000-0 type echo data \"\"", "XADD a "+id+" type mail data \"\"")
+	round := jobs.Options{ID: "round", Delay: -1}
+	s.add(echo, "once", round)
+
+	added := make(chan error)
+	s.start(jobs.Worker(jobs.NewQueue(s.Broker(), "a"), mail.Handle(func(ctx context.Context, _ string) (string, error) {
+		_, err := echo.Add(ctx, s.Queue, "once", round)
+		added <- err
+		return "", nil
+	})))
+	if err, length := <-added, s.do("XLEN jobs"); err != nil || length != "2" {
+		t.Errorf("the queue has %s entries, want 2: %v", length, err)
+	}
+}

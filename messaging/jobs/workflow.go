@@ -101,8 +101,8 @@ func distinct(steps []*Step) (kept []*Step) {
 // further steps. If the error wraps messaging.ErrUnconfirmed, the steps may have been added.
 //
 // The error wraps ErrWorkflowCancelled if the workflow was cancelled, or if Add adds nothing because
-// the workflow has ended with cancelled steps. A cancelled workflow still accepts steps with Always,
-// and the steps that their handlers add through CurrentWorkflow.
+// the workflow has ended with cancelled steps. A cancelled workflow still accepts the steps that the
+// handlers of its steps with Always add through CurrentWorkflow.
 //
 // The steps can have 200,000 dependencies in all. The queue must be a plain stream, and a restricted
 // user needs +@transaction.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/internal/marks"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -103,13 +104,13 @@ func (b *Broker) scheduleDeduplicated(ctx context.Context, e *Entry, fields []an
 }
 
 // runningJob returns the entry ID of the job whose handler has this context, or that millrace consume
-// has started this program for. It returns "" if there is none.
+// has started this program for. It returns "" if there is none in the topic: another can have the same ID.
 func runningJob(ctx context.Context, topic string) string {
-	id := messaging.JobID(ctx)
-	if id == "" && os.Getenv("JOB_STREAM") == topic {
-		id = os.Getenv("JOB_ID")
+	id, itsTopic := messaging.JobID(ctx), marks.JobTopic(ctx)
+	if id == "" {
+		id, itsTopic = os.Getenv("JOB_ID"), os.Getenv("JOB_STREAM")
 	}
-	if _, valid := streams.ParseID([]byte(id), 0); !valid {
+	if _, valid := streams.ParseID([]byte(id), 0); !valid || itsTopic != topic {
 		return ""
 	}
 	return id
