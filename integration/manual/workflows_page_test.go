@@ -35,17 +35,19 @@ func TestFanOutCompletesAfterARedrive(t *testing.T) {
 	sh.Do("XQ.ALTER words UNSET MAXLEN") // keeps the parent
 	sh.Do("XQ.ALTER words GROUP workers DEADLETTER 1 {words}.dead")
 
-	node.MustDo(t, sh.Client, "XADD", "words", "1-0", "type", "split", "data", `["a.txt", "b.txt", "c.txt"]`)
+	node.MustDo(t, sh.Client, "XQ.SCHEDULE", "words", "doc-4711/split/0", "AFTER", "workers", "0", "*", "type", "split", "data", `["a.txt", "b.txt", "c.txt"]`)
 	awaitJobs("scheduled 1 waiting 0 running 0 retrying 0 parked 0 done 3 dead 1")
-	waittest.Until(t, "the total is blocked", func() bool {
-		return strings.Contains(sh.Do("XQ.JOB words workers NAME 1-0/total/0"), "blocked-by 1-0/count/2")
+	waittest.Until(t, "the workflow is blocked", func() bool {
+		return strings.Contains(sh.Do("XQ.WORKFLOW INFO words doc-4711"), "state blocked")
 	})
 
-	sh.Do("XNACK words workers SILENT IDS 1 1-0 FORCE")
+	parent := must.Get(sh.Client.XRange(t.Context(), "words", "-", "+").Result())(t)[0].ID
+	sh.Do("XNACK words workers SILENT IDS 1 " + parent + " FORCE")
 	awaitJobs("scheduled 1 waiting 0 running 0 retrying 0 parked 0 done 3 dead 1")
 	write("c.txt", "four five six")
-	sh.Succeeds("millrace dlq redrive words --group workers")
+	sh.Succeeds("millrace workflow retry words doc-4711")
 	line, err := output.ReadString('\n')
 	node.CheckResult(t, "the worker's output", line, err, "6 words\n")
 	awaitJobs("scheduled 0 waiting 0 running 0 retrying 0 parked 0 done 5 dead 0")
+	sh.Succeeds("millrace workflow wait words doc-4711")
 }
