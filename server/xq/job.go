@@ -52,7 +52,7 @@ func IsID(ref string) bool {
 	return ok && ref != "-" && ref != "+"
 }
 
-// FindJob returns the state of a job. ref is its ID, or the name of its schedule.
+// FindJob returns the state of a job. ref is its ID, or the name of its schedule or step.
 func (c Client) FindJob(stream, group, ref string) (xqreply.Job, error) {
 	if !IsID(ref) {
 		return c.NamedJob(stream, group, ref)

@@ -8,7 +8,8 @@
 //  2. A count is exact for the state at the time of planning, or is marked as an upper bound.
 //  3. A group is never placed after the last entry, where it would skip future entries.
 //  4. A seek, a trim or a selection that is planned again within its Bound spares the entries that
-//     were added since. Settings, and the deletion of a stream or group, apply to those too.
+//     were added since. Settings, the deletion of a stream or group, and the cancellation of a
+//     workflow apply to those too.
 //
 // The API cannot ask, so it uses only CheckTime and CheckBackoff, which need no command.
 //
