@@ -13,12 +13,14 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 )
 
-// completeArgument offers names for the arguments that Use calls stream and group.
+// completeArgument offers names for the arguments that Use calls stream, group and workflow.
 func (c *clientCommand) completeArgument(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	words := append(strings.Fields(c.Use)[1:], "")
 	switch words[min(len(args), len(words)-1)] {
 	case "group":
 		return c.completeGroup(cmd, args, prefix)
+	case "workflow":
+		return c.offer(prefix, func(ctx context.Context, a *admin.Admin) ([]string, error) { return a.WorkflowIDs(ctx, args[0]) })
 	case "stream":
 		return c.offer(prefix, func(ctx context.Context, a *admin.Admin) ([]string, error) {
 			literal := prefix[:strings.IndexAny(prefix+"*", `*?[\`)]

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
-	"github.com/millrace-io/millrace/streams"
 )
 
 const deadLetterFilterUsage = "only dead letters that match `field=pattern`, such as dead-reason=fatal; can be repeated"
@@ -36,6 +35,9 @@ func newDLQList() *cobra.Command {
 func newDLQRedrive() *cobra.Command {
 	c := newClientCommand("redrive stream [id ...]", "Return all or some dead letters to their group",
 		"  millrace dlq redrive jobs\n  millrace dlq redrive jobs --group crew --filter dead-reason=fatal")
+	c.Long = c.Short + ".\n\n" +
+		"Name a dead letter by its own ID or, if the group has --history, by the ID or\n" +
+		"name of its job. If a job and a dead letter have the same ID, it means the dead\nletter."
 	group := c.addQueue()
 	filters := c.own.Flags.StringArray("filter", nil, deadLetterFilterUsage)
 	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
@@ -46,14 +48,6 @@ func newDLQRedrive() *cobra.Command {
 		if only != nil && len(args) > 1 {
 			return nil, usageError{errors.New("--filter and IDs cannot be combined")}
 		}
-		var ids []streams.ID
-		for _, text := range args[1:] {
-			id, ok := streams.ParseID([]byte(text), 0)
-			if !ok {
-				return nil, usageError{fmt.Errorf("%q is not the ID of a dead letter", text)}
-			}
-			ids = append(ids, id)
-		}
-		return a.Redrive(ctx, args[0], *group, ids, only)
+		return a.Redrive(ctx, args[0], *group, args[1:], only)
 	})
 }

@@ -35,13 +35,19 @@ type reportError string
 
 func (e reportError) Error() string { return string(e) }
 
+// waitOutcome is the error of a wait that has ended without success.
+type waitOutcome interface {
+	error
+	exitCode() int
+}
+
 func exitCode(err error) int {
 	var usage usageError
 	var setting *config.Error
 	if errors.As(err, &usage) || errors.As(err, &setting) {
 		return exitUsage
 	}
-	if outcome, ok := errors.AsType[outcomeError](err); ok {
+	if outcome, ok := errors.AsType[waitOutcome](err); ok {
 		return outcome.exitCode()
 	}
 	switch assembly.EndingOf(err) {

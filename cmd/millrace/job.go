@@ -16,7 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
-// The exit codes of job wait for a job that is not done.
+// The exit codes of job wait and workflow wait, if the job or the workflow is not done.
 const (
 	exitJobFailed     = 3
 	exitJobCancelled  = 4
@@ -25,8 +25,12 @@ const (
 )
 
 func newJob() *cobra.Command {
-	return parentCommand("job", "List, show, wait for, retry, cancel and find the jobs of a work queue",
+	cmd := parentCommand("job", "List, show, wait for, retry, cancel and find the jobs of a work queue",
 		newJobList(), newJobShow(), newJobWait(), newJobRetry(), newJobCancel(), newJobFind())
+	cmd.Long = cmd.Short + ".\n\n" +
+		"Name a job by its ID, by the name of its schedule or step, or by the ID of its\n" +
+		"dead letter. If a job and a dead letter have the same ID, it means the job."
+	return cmd
 }
 
 // addQueue adds --group to a command that defaults to the only work queue.
@@ -41,10 +45,25 @@ func (c *clientCommand) addJobFilter() *[]string {
 // addJobRef adds the flags that select a job together with the arguments.
 func (c *clientCommand) addJobRef() func(args []string) admin.JobRef {
 	group := c.addQueue()
-	byName := c.own.Flags.Bool("name", false, "the argument is a schedule's name, even if it looks like an ID")
+	byName := c.own.Flags.Bool("name", false, "the argument is the name of a schedule or step, even if it looks like an ID")
 	return func(args []string) admin.JobRef {
 		return admin.JobRef{Stream: args[0], Group: *group, Job: args[1], ByName: *byName || !xqreply.IsFullID(args[1])}
 	}
+}
+
+func (c *clientCommand) addTimeout() *time.Duration {
+	timeout := new(time.Duration)
+	c.own.Flags.Var(lengthFlag(timeout), "timeout", "stop waiting after this `duration`")
+	return timeout
+}
+
+// pointToWorkflow prints the command for a workflow, if the arguments name one, and reports whether they do.
+func (c *clientCommand) pointToWorkflow(ctx context.Context, a *admin.Admin, args []string) bool {
+	hint := a.WorkflowHint(ctx, c.Name(), args[0], args[1])
+	if hint != "" {
+		c.notify(hint)
+	}
+	return hint != ""
 }
 
 func newJobList() *cobra.Command {
@@ -73,12 +92,12 @@ func newJobList() *cobra.Command {
 }
 
 func newJobShow() *cobra.Command {
-	c := newClientCommand("show stream id|name", "Show the state of a job, by its ID or the name of its schedule",
+	c := newClientCommand("show stream id|name", "Show the state of a job, by its ID or name",
 		"  millrace job show jobs 1798761600000-0\n  millrace job show jobs report --group crew")
 	ref := c.addJobRef()
 	return c.prints(admin.Job{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		j, err := a.ShowJob(ctx, ref(args))
-		if j.State == xqreply.JobUnknown {
+		if j.State == xqreply.JobUnknown && !c.pointToWorkflow(ctx, a, args) {
 			c.notify("The job " + whyUnknown + ".")
 		}
 		return j, err
@@ -96,15 +115,18 @@ func newJobWait() *cobra.Command {
 		"during an outage. For a blocked job, the error names the dependency. If a\n" +
 		"redrive has given the job a new ID, the command continues with that ID."
 	ref := c.addJobRef()
-	var timeout time.Duration
-	c.own.Flags.Var(lengthFlag(&timeout), "timeout", "stop waiting after this `duration`")
+	timeout := c.addTimeout()
 	output := c.addJSON(admin.Job{})
 	return c.runs(func(args []string) error {
 		return c.connected(func(s *client.Session) error {
 			c.outlastOutages(s)
-			j, err := (&admin.Admin{Session: s}).AwaitJob(c.Context(), ref(args), timeout)
+			a := &admin.Admin{Session: s}
+			j, err := a.AwaitJob(c.Context(), ref(args), *timeout)
 			if err != nil {
 				return err
+			}
+			if j.State == xqreply.JobUnknown {
+				c.pointToWorkflow(c.Context(), a, args)
 			}
 			err = output.write(c.OutOrStdout(), j, j.String())
 			if d, blocked := j.Blocker(); blocked {
@@ -149,12 +171,12 @@ func (e outcomeError) exitCode() int {
 var errFilterWithIDs = usageError{errors.New("--filter cannot be combined with IDs or names")}
 
 func newJobRetry() *cobra.Command {
-	c := newClientCommand("retry stream id|name ...", "Retry parked jobs, end the delay of retrying ones, or run blocked ones",
+	c := newClientCommand("retry stream id|name ...", "Retry parked and dead jobs, end the delay of retrying ones, or run blocked ones",
 		"  millrace job retry jobs 1798761600000-0\n  millrace job retry jobs --all\n  millrace job retry jobs --filter type=mail")
 	c.Long = "Retry parked jobs, or end the delay of retrying or returned ones. If you name a\n" +
-		"job that is blocked by a failed dependency, it runs now, without its failed or\n" +
-		"unfinished dependencies. --all and --filter never do that.\n" +
-		"For dead jobs, use millrace dlq redrive."
+		"dead job, it is redriven. If you name a job that is blocked by a failed dependency,\n" +
+		"it runs now, without its failed or unfinished dependencies. --all and --filter\n" +
+		"do neither: for many dead jobs, use millrace dlq redrive."
 	group, filters := c.addQueue(), c.addJobFilter()
 	all := c.own.Flags.Bool("all", false, "retry all jobs that are parked, retrying or returned now, oldest first")
 	c.Args = func(cmd *cobra.Command, args []string) error {
@@ -183,7 +205,7 @@ func newJobRetry() *cobra.Command {
 func newJobCancel() *cobra.Command {
 	c := newClientCommand("cancel stream id ...", "Cancel jobs and delete their entries, for all groups",
 		"  millrace job cancel jobs 1798761600000-0\n  millrace job cancel jobs report\n  millrace job cancel jobs --filter type=mail")
-	c.Long = "Cancel jobs and delete their entries, for all groups. The name of a schedule\nworks in place of an ID. With --filter, the command counts the unfinished jobs\n" +
+	c.Long = "Cancel jobs and delete their entries, for all groups. The name of a schedule or\nstep works in place of an ID. With --filter, the command counts the unfinished jobs\n" +
 		"that match, asks, and cancels only those. It keeps recurring schedules.\n" +
 		"Jobs that wait for a canceled job are canceled too, unless they have ALWAYS.\n" +
 		"The printed count does not include them.\n\n" +

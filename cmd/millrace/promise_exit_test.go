@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/assembly"
 	"github.com/millrace-io/millrace/server/cluster"
@@ -40,6 +41,9 @@ func exitNames(t *testing.T) (lines []string) {
 	}
 	for _, state := range []string{"dead", "parked", "cancelled", "unknown", "running"} {
 		add("a wait for a job that is "+state, exitCode(outcomeError(state)))
+	}
+	for _, state := range []string{"blocked", "cancelled", "incomplete", "running"} {
+		add("a wait for a workflow that is "+state, exitCode(outcomeOfWorkflow("q", admin.Workflow{State: state})))
 	}
 	add("a second SIGINT", signalCode(syscall.SIGINT))
 	add("a second SIGTERM", signalCode(syscall.SIGTERM))

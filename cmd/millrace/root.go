@@ -71,7 +71,7 @@ func newRoot(set commandSet) *cobra.Command {
 		root.AddCommand(commands...)
 	}
 	section("Run", newServe(set.Serve), newRedisServer(set.Serve), newPlayground())
-	section("Work with streams", newProduce(), newTail(), newConsume(), newStream(), newGroup(), newJob(), newDLQ(), newSchedule(), newToken(), newBench())
+	section("Work with streams", newProduce(), newTail(), newConsume(), newStream(), newGroup(), newJob(), newWorkflow(), newDLQ(), newSchedule(), newToken(), newBench())
 	section("Operate", newTop(), newCluster(), newHealth(), newConfig(), newCompact(), newDropLost())
 	section("Back up, migrate and repair", newBackup(), newRestore(), newImport(), newExport(), newRecover(), newCheck(set.Check), newLog(set.DumpLog))
 	root.AddCommand(newVersion(), newMan(), newCheckStart())

@@ -187,9 +187,9 @@ func (a *Admin) queueOf(ctx context.Context, of origin) (string, error) {
 	return found[0], nil
 }
 
-// Redrive returns dead letters to their group: those with the IDs, or all that exist now and pass a filter.
-// group may be empty if name has one work queue.
-func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.ID, only *filter.Filter) (Done, error) {
+// Redrive returns dead letters to their group: the named ones, or all that exist now and pass a filter.
+// refs are as in letterID. group may be empty if name has one work queue.
+func (a *Admin) Redrive(ctx context.Context, name, group string, refs []string, only *filter.Filter) (Done, error) {
 	group, err := a.chooseQueue(ctx, name, group)
 	if errors.Is(err, errNoQueue) {
 		err = fmt.Errorf("stream %q has no work queue: pass the name of the queue, or --group", name)
@@ -209,7 +209,7 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 		return Done{}, err
 	}
 	dead := all[0].dlq
-	p, err := a.planRedrive(ctx, origin{dead, stream, group}, ids, only)
+	p, err := a.planRedrive(ctx, origin{dead, stream, group}, refs, only)
 	var r plan.Result
 	if err == nil {
 		r, err = p.Run()
@@ -225,8 +225,17 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 	return done(r.Entries, "Redrove %s.%s", count, r.ReaddedNote()), nil
 }
 
-// planRedrive returns an error if one of the IDs is no dead letter of the group.
-func (a *Admin) planRedrive(ctx context.Context, of origin, ids []streams.ID, only *filter.Filter) (plan.Plan, error) {
+// planRedrive returns an error if one of the references is no dead letter of the group.
+func (a *Admin) planRedrive(ctx context.Context, of origin, refs []string, only *filter.Filter) (plan.Plan, error) {
+	var ids []streams.ID
+	for _, ref := range refs {
+		id, err := a.letterID(ctx, of, ref)
+		if err != nil {
+			return plan.Plan{}, err
+		}
+		ids = append(ids, id)
+	}
+
 	found := map[string]bool{}
 	wants := func(l plan.DeadLetter) bool {
 		ours := l.Origin == plan.Origin{Stream: of.stream, Group: of.group}
@@ -244,7 +253,7 @@ func (a *Admin) planRedrive(ctx context.Context, of origin, ids []streams.ID, on
 	}
 	p, err := a.planner(ctx).Redrive(selections...)
 	if i := slices.IndexFunc(ids, func(id streams.ID) bool { return !found[id.String()] }); err == nil && i >= 0 {
-		err = fmt.Errorf("%s is no dead letter of this group: use the ID that millrace dlq list shows, not that of the job", ids[i])
+		err = fmt.Errorf("the dead letter of %s was deleted from %q", display.Text(refs[i]), of.dlq)
 	}
 	return p, err
 }

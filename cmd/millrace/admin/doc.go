@@ -1,4 +1,4 @@
-// Package admin lists and changes streams, consumer groups, jobs, dead letters and scheduled entries.
+// Package admin lists and changes streams, consumer groups, jobs, workflows, dead letters and scheduled entries.
 //
 // Results are structs for JSON, whose String methods format them for people.
 //

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/xq"
+	"github.com/millrace-io/millrace/server/xq/plan"
 )
 
 // Job is the state of a job. A field that does not apply has its zero value.
@@ -37,12 +37,15 @@ type Job struct {
 	RedrivenAs    string        `json:"redriven_as"`
 	Failed        []Attempt     `json:"failed_attempts"` // the latest five, oldest first
 	Waits         *Waits        `json:"waits"`           // nil unless the job waits for others
+	Name          display.Text  `json:"name"`            // of its schedule or step
+	Workflow      display.Text  `json:"workflow"`        // empty unless the job is a step
 	Contents
 }
 
 func jobOf(group string, j xqreply.Job) Job {
 	return Job{
-		ID: j.ID, Group: display.Text(group), State: j.State, Attempts: j.Attempts, Consumer: display.Text(j.Consumer),
+		ID: j.ID, Name: display.Text(j.Name), Workflow: display.Text(j.Workflow),
+		Group: display.Text(group), State: j.State, Attempts: j.Attempts, Consumer: display.Text(j.Consumer),
 		DueMs: j.Due, StartedMs: j.Started, FinishedMs: j.Finished, Error: display.Text(j.Error),
 		Progress: (*display.Text)(j.Progress), Result: (*display.Text)(j.Result), ResultDropped: j.ResultDropped,
 		DeadID: j.DeadID, RedrivenAs: j.RedrivenAs, Failed: attemptsOf(j.Failed), Waits: waitsOf(j.Waits),
@@ -59,10 +62,11 @@ func fullJobOf(group string, full xq.FullJob) Job {
 func (j Job) String() string {
 	result := formatOptional(j.Result)
 	if j.ResultDropped {
-		result = "(dropped: the worker could not store it)"
+		result = "(dropped: it was too large, or the history reached --history-bytes)"
 	}
 	t := table{
-		{"id", j.ID}, {"type", j.Type.String()}, {"data", j.Data.String()},
+		{"id", j.ID}, {"name", j.Name.String()}, {"workflow", j.Workflow.String()},
+		{"type", j.Type.String()}, {"data", j.Data.String()},
 		{"group", j.Group.String()}, {"state", j.State}, {"attempts", formatOptional(j.Attempts)},
 		{"consumer", j.Consumer.String()}, {"due", formatTime(j.DueMs)},
 		{"started", formatTime(j.StartedMs)}, {"finished", formatTime(j.FinishedMs)},
@@ -84,14 +88,14 @@ func (j Job) String() string {
 			label = ""
 		}
 	}
-	return slices.DeleteFunc(t, func(row []string) bool { return row[1] == "" }).String() + dependencies
+	return t.withoutEmptyValues().String() + dependencies
 }
 
 // JobRef selects a job.
 type JobRef struct {
 	Stream string
 	Group  string // empty for the only work queue
-	Job    string // an ID, or with ByName the name of a schedule
+	Job    string // the ID of a job or its dead letter, or with ByName the name of a schedule or step
 	ByName bool
 }
 
@@ -127,6 +131,9 @@ func (a *Admin) readJob(ctx context.Context, r *JobRef) (_ xqreply.Job, err erro
 		}
 		r.Group, err = a.chooseQueue(ctx, r.Stream, "") // the first worker may just have started
 	}
+	if errors.Is(err, errNoQueue) {
+		err = withHint(err, a.WorkflowHint(ctx, "show", r.Stream, r.Job))
+	}
 	if err != nil {
 		return xqreply.Job{}, err
 	}
@@ -137,7 +144,7 @@ func (a *Admin) lookUpJob(ctx context.Context, r *JobRef) (xqreply.Job, error) {
 	if r.ByName {
 		return a.XQ(ctx).NamedJob(r.Stream, r.Group, r.Job)
 	}
-	return a.XQ(ctx).FindJob(r.Stream, r.Group, r.Job)
+	return a.findJob(ctx, r.Stream, r.Group, r.Job)
 }
 
 // ShowJob returns the current state of a job.
@@ -146,7 +153,9 @@ func (a *Admin) ShowJob(ctx context.Context, r JobRef) (Job, error) {
 	if err != nil || (j.ID == "" && j.State != xqreply.JobScheduled) {
 		return jobOf(r.Group, j), err
 	}
-	j.Name = r.Job
+	if j.ID == "" { // below feature level 10, the reply lacks the name
+		j.Name = r.Job
+	}
 	q := xq.Queue{Stream: r.Stream, Group: r.Group}
 	if j.DeadID != "" {
 		q = a.queue(ctx, r.Stream, r.Group)
@@ -209,11 +218,14 @@ func (a *Admin) awaitScheduled(ctx context.Context, r JobRef, j xqreply.Job, tim
 	return next, nil
 }
 
-// CancelJobs cancels the unfinished ones among some jobs, given by their IDs or the names of their
-// schedules. It returns an error if there are others.
+// CancelJobs cancels the unfinished ones among some jobs, given by their IDs, their names or the IDs of
+// their dead letters. It returns an error if there are others.
 func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (Done, error) {
-	p := a.planner(ctx).CancelJobs(stream, refs)
-	r, err := p.Run() // naming the jobs confirms it
+	r, notes, err := a.cancelNamed(ctx, stream, refs)
+	if err == nil {
+		r, notes, err = a.cancelByLetters(ctx, stream, r, notes)
+	}
+
 	count, others := display.Count(r.Entries, "job", "jobs"), r.Left
 	switch {
 	case err != nil && r.Entries == 0:
@@ -221,9 +233,34 @@ func (a *Admin) CancelJobs(ctx context.Context, stream string, refs []string) (D
 	case err != nil:
 		return Done{}, fmt.Errorf("canceled %s, but not %s: %w", count, strings.Join(others, ", "), err)
 	case len(others) > 0:
-		return Done{}, fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
+		err = fmt.Errorf("canceled %s; already finished, or in no work queue of stream %q: %s", count, stream, strings.Join(others, ", "))
+		return Done{}, withHint(err, a.WorkflowHint(ctx, "cancel", stream, others...))
 	}
-	return done(r.Entries, "Canceled %s.%s%s", count, dependentsNote(p), a.deadNote(ctx, p, stream, refs)), nil
+	return done(r.Entries, "Canceled %s.%s", count, notes), nil
+}
+
+// cancelNamed cancels jobs without a confirmation, because the user has named them. notes are
+// sentences with a leading space.
+func (a *Admin) cancelNamed(ctx context.Context, stream string, refs []string) (_ plan.Result, notes string, _ error) {
+	p := a.planner(ctx).CancelJobs(stream, refs)
+	r, err := p.Run()
+	if err != nil {
+		return r, "", err
+	}
+	return r, dependentsNote(p) + a.deadNote(ctx, p, stream, refs), nil
+}
+
+// cancelByLetters continues after cancelNamed, with the remaining references that are dead letters.
+func (a *Admin) cancelByLetters(ctx context.Context, stream string, first plan.Result, notes string) (plan.Result, string, error) {
+	jobs, others := a.jobsOfLetters(ctx, stream, first.Left)
+	if len(jobs) == 0 {
+		return first, notes, nil
+	}
+
+	r, moreNotes, err := a.cancelNamed(ctx, stream, jobs)
+	r.Entries += first.Entries
+	r.Left = append(others, r.Left...)
+	return r, notes + moreNotes, err
 }
 
 // CancelMatches cancels the unfinished jobs that pass a filter now, after a confirmation.
@@ -251,105 +288,4 @@ func (a *Admin) CancelMatches(ctx context.Context, stream, group string, only *f
 		return done(canceled, "Canceled %s. Skipped %d that had finished or were replaced meanwhile.%s", count, p.Entries.N-canceled, dependentsNote(p)), nil
 	}
 	return done(canceled, "Canceled %s.%s", count, dependentsNote(p)), nil
-}
-
-// RetryJobs retries the parked, retrying and returned ones among some jobs, and runs the blocked ones
-// without their failed dependencies. It returns an error if there are others.
-func (a *Admin) RetryJobs(ctx context.Context, stream, group string, refs []string) (Done, error) {
-	group, noQueue := a.chooseQueue(ctx, stream, group)
-	if noQueue != nil && !errors.Is(noQueue, errNoQueue) {
-		return Done{}, noQueue
-	}
-	refs = slices.Compact(slices.Sorted(slices.Values(refs)))
-	var added, ids, waiting []string
-	jobs := map[string]xqreply.Job{}
-	for _, ref := range refs {
-		j, err := a.XQ(ctx).FindJob(stream, group, ref)
-		switch {
-		case j.Waits != nil: // it needs no work queue, because deleting the group blocks jobs too
-			waiting, jobs[ref] = append(waiting, ref), j
-		case noQueue != nil || err != nil:
-			return Done{}, cmp.Or(noQueue, err)
-		default:
-			added, ids = append(added, ref), append(ids, cmp.Or(j.ID, "0-0"))
-		}
-	}
-	var r retries
-	if len(ids) > 0 { // first, so that a job that they unblock waits for them
-		retried, err := a.XQ(ctx).Retry(stream, group, ids...)
-		if err != nil {
-			return Done{}, err
-		}
-		for i, ok := range retried {
-			if ok {
-				r.count++
-			} else {
-				r.others = append(r.others, added[i])
-			}
-		}
-	}
-	for _, name := range waiting {
-		switch released, err := a.XQ(ctx).RunBlocked(stream, name, jobs[name]); {
-		case err != nil:
-			return Done{}, fmt.Errorf("stopped after retrying %s: %w", display.Count(r.count, "job", "jobs"), err)
-		case released:
-			r.count++
-			r.forced = append(r.forced, name)
-		default:
-			r.unblocked = append(r.unblocked, name)
-		}
-	}
-	return r.result()
-}
-
-// retries is the outcome of RetryJobs.
-type retries struct {
-	count     int
-	forced    []string // blocked jobs that run anyway; count includes them
-	unblocked []string // jobs that wait for others, and are not blocked
-	others    []string
-}
-
-func (r retries) result() (Done, error) {
-	parts := []string{display.Count(r.count, "job", "jobs")}
-	if r.forced != nil {
-		runs := display.Plural(len(r.forced), " runs without its", " run without their")
-		parts = append(parts, strings.Join(r.forced, ", ")+runs+" failed or unfinished dependencies")
-	}
-	if r.unblocked != nil {
-		parts = append(parts, "not blocked, and still waiting for dependencies: "+strings.Join(r.unblocked, ", "))
-	}
-	if r.others != nil {
-		parts = append(parts, "neither parked nor retrying, or replaced by a later entry: "+strings.Join(r.others, ", "),
-			"for dead jobs, use millrace dlq redrive")
-	}
-	if r.unblocked != nil || r.others != nil {
-		return Done{}, errors.New("retried " + strings.Join(parts, "; "))
-	}
-	return done(r.count, "Retried %s.", strings.Join(parts, "; ")), nil
-}
-
-// RetryAllJobs retries the jobs that are parked, retrying or returned now and pass a filter, oldest first.
-func (a *Admin) RetryAllJobs(ctx context.Context, stream, group string, only *filter.Filter) (Done, error) {
-	group, err := a.chooseQueue(ctx, stream, group)
-	if err != nil {
-		return Done{}, err
-	}
-	// In this order, the listing also finds a job that is parked meanwhile.
-	jobs, err := a.XQ(ctx).FailedJobs(xq.Queue{Stream: stream, Group: group}, only, xqreply.JobWaiting, xqreply.JobRetrying, xqreply.JobParked)
-	if err != nil {
-		return Done{}, err
-	}
-	retried, err := a.XQ(ctx).RetryInOrder(stream, group, jobs)
-	count := display.Count(retried, "job", "jobs")
-	switch {
-	case err != nil:
-		return Done{}, fmt.Errorf("stopped after retrying %s: %w", count, err)
-	case len(jobs) == 0:
-		return done(0, "Retried 0 jobs. For dead jobs, use millrace dlq redrive."), nil
-	case retried < len(jobs):
-		skipped := display.Count(len(jobs)-retried, "job that is", "jobs that are")
-		return done(retried, "Retried %s. Skipped %s no longer parked or retrying, or replaced by a later entry.", count, skipped), nil
-	}
-	return done(retried, "Retried %s.", count), nil
 }

@@ -28,7 +28,6 @@ type JobSearch struct {
 // FoundJob is a job with its fields.
 type FoundJob struct {
 	Job
-	Name   display.Text    `json:"name"` // of a schedule
 	Fields json.RawMessage `json:"fields"`
 }
 
@@ -158,8 +157,8 @@ func (f *jobFinder) searchSchedules(ctx context.Context) error {
 	return f.eachScheduled(ctx, f.Stream, func(s xq.Scheduled) bool {
 		due, fields := uint64(s.DueMs), scheduledFields(s)
 		if f.From.Ms <= due && due <= f.To.Ms && f.Filter.Matches(fields) && f.admit() {
-			j := Job{Group: display.Text(f.Group), State: xqreply.JobScheduled, Attempts: new(int64), DueMs: s.DueMs, Failed: []Attempt{}}
-			f.found.Jobs = append(f.found.Jobs, FoundJob{j, display.Text(s.Name), jsonbytes.AppendFields(nil, fields)})
+			j := Job{Name: display.Text(s.Name), Group: display.Text(f.Group), State: xqreply.JobScheduled, Attempts: new(int64), DueMs: s.DueMs, Failed: []Attempt{}}
+			f.found.Jobs = append(f.found.Jobs, FoundJob{j, jsonbytes.AppendFields(nil, fields)})
 		}
 		return !f.found.Truncated && due <= f.To.Ms
 	})
@@ -172,7 +171,7 @@ func (f *jobFinder) searchWaiting(ctx context.Context) error {
 	}
 	err := f.XQ(ctx).EachWaiting(xq.Queue{Stream: f.Stream, Group: f.Group}, f.Filter, func(j xq.FullJob) bool {
 		if f.admit() {
-			f.found.Jobs = append(f.found.Jobs, FoundJob{jobOf(f.Group, j.Job), display.Text(j.Name), jsonbytes.AppendFields(nil, j.Fields)})
+			f.found.Jobs = append(f.found.Jobs, FoundJob{jobOf(f.Group, j.Job), jsonbytes.AppendFields(nil, j.Fields)})
 		}
 		return !f.found.Truncated
 	})

@@ -6,23 +6,16 @@ import (
 	"maps"
 	"strconv"
 
-	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/xq"
 )
 
-// ListedJob is a job, or a schedule with its name.
-type ListedJob struct {
-	Job
-	Name display.Text `json:"name"`
-}
-
 // JobList is the number of jobs in each state, and the first jobs of one state.
 type JobList struct {
 	Counts    map[string]int64 `json:"counts"`
 	State     string           `json:"state"` // empty if only the counts were requested
-	Jobs      []ListedJob      `json:"jobs"`
+	Jobs      []Job            `json:"jobs"`
 	Truncated bool             `json:"truncated"`
 	// History is false if the group does not record finished jobs, so that Counts lacks them.
 	// It is nil if the user may not read the group's settings.
@@ -109,7 +102,7 @@ func (a *Admin) ListJobs(ctx context.Context, stream, group, state string, only 
 	if err != nil {
 		return l, err
 	}
-	l = JobList{State: state, Jobs: []ListedJob{}, filtered: only != nil}
+	l = JobList{State: state, Jobs: []Job{}, filtered: only != nil}
 	l.Counts, err = a.XQ(ctx).JobCounts(stream, group)
 	if err != nil {
 		return l, err
@@ -147,7 +140,7 @@ func (l *JobList) add(c xq.Client, q xq.Queue, state string, only *filter.Filter
 		}
 		if state == l.State {
 			if l.Truncated = len(l.Jobs) == limit; !l.Truncated {
-				l.Jobs = append(l.Jobs, ListedJob{fullJobOf(q.Group, j), display.Text(j.Name)})
+				l.Jobs = append(l.Jobs, fullJobOf(q.Group, j))
 			}
 		}
 		return l.filtered || !l.Truncated

@@ -23,7 +23,7 @@ func dependentsNote(cancellation plan.Plan) string {
 }
 
 // deadNote returns a sentence about the dead ones among some canceled jobs, with a leading space, or "".
-// Such a job counts as canceled only if it has dependents.
+// Such a job counts as canceled only if it has dependents. It omits steps, which a redrive then skips.
 func (a *Admin) deadNote(ctx context.Context, cancellation plan.Plan, stream string, refs []string) string {
 	if len(cancellation.Warnings) == 0 {
 		return ""
@@ -33,7 +33,7 @@ func (a *Admin) deadNote(ctx context.Context, cancellation plan.Plan, stream str
 	for _, ref := range slices.Compact(slices.Sorted(slices.Values(refs))) {
 		isDead := func(g xqreply.Group) bool {
 			j, err := a.XQ(ctx).FindJob(stream, g.Name, ref)
-			return err == nil && j.State == xqreply.JobDead
+			return err == nil && j.State == xqreply.JobDead && j.Workflow == ""
 		}
 		if slices.ContainsFunc(info.Groups, isDead) {
 			dead = append(dead, display.Text(ref).Short())

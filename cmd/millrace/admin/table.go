@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -49,6 +50,11 @@ func (t table) String() string {
 		b.WriteString(row[len(row)-1] + "\n")
 	}
 	return b.String()
+}
+
+// withoutEmptyValues removes the rows of a table of names and values that have no value.
+func (t table) withoutEmptyValues() table {
+	return slices.DeleteFunc(t, func(row []string) bool { return row[1] == "" })
 }
 
 // more returns the last line of a list that --limit has cut.
