@@ -43,6 +43,13 @@ var describedCalls = []struct{ operation, query, body string }{
 	{"GET /v1/streams/{stream}/groups/{group}/named-jobs/{name}", "", ""},
 	{"POST /v1/streams/{stream}/groups/{group}/jobs/{id}/retry", "", ""},
 	{"POST /v1/streams/{stream}/jobs/{id}/cancel", "", ""},
+	{"GET /v1/streams/{stream}/workflows", "", ""},
+	{"GET /v1/streams/{stream}/workflows/{id}", "", ""},
+	{"GET /v1/streams/{stream}/workflows/{id}/steps", "", ""},
+	{"POST /v1/streams/{stream}/workflows/{id}/retry", "", ""},
+	{"POST /v1/streams/{stream}/workflows/{id}/cancel", "", ""},
+	{"GET /v1/streams/{stream}/workflows/{id}/wait", "?wait_ms=600000", ""},
+	{"DELETE /v1/streams/{stream}/workflows/{id}", "", ""},
 	{"PUT /v1/streams/{stream}/schedules/{name}", "", `{"every_ms": 3600000, "fields": {"f": "v"}}`},
 	{"GET /v1/streams/{stream}/schedules", "", ""},
 	{"DELETE /v1/streams/{stream}/schedules/{name}", "", ""},
@@ -67,6 +74,8 @@ var describedCalls = []struct{ operation, query, body string }{
 func TestAPIAnswersAsDescribed(t *testing.T) {
 	t.Parallel()
 	p := node.NewServer(t, t.TempDir())
+	node.MustDo(t, p.Client(), "XQ.SCHEDULE", "s", "gate", "IN", 3_600_000, "*", "f", "v")
+	node.MustDo(t, p.Client(), "XQ.SCHEDULE", "s", "1-0/a/0", "AFTER", "other", 1, "gate", "*", "type", "a")
 	doc, err := openapi3.NewLoader().LoadFromData(request(t, "GET", p.Console()+"/v1/openapi.json", "").body)
 	if err != nil {
 		t.Fatal(err)

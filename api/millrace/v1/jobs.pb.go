@@ -25,7 +25,7 @@ type JobRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	// The ID of the job, or the name of its schedule.
+	// The ID of the job, or the name of its schedule or step.
 	Id            string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -166,9 +166,9 @@ type Job struct {
 	// The job's new ID, if a redrive has added it to the stream again. The old ID stays dead, so a client with a read token needs a
 	// token for the new ID.
 	RedrivenAs *string `protobuf:"bytes,11,opt,name=redriven_as,json=redrivenAs,proto3,oneof" json:"redriven_as,omitempty"`
-	// True if the job is done, but its result could not be stored, usually because it was too large.
+	// True if the job is done, but its result was too large to store, or the history has dropped it to stay within history_bytes.
 	ResultDropped *bool `protobuf:"varint,12,opt,name=result_dropped,json=resultDropped,proto3,oneof" json:"result_dropped,omitempty"`
-	// The name of a schedule in a list.
+	// The name of the job's schedule or step.
 	Name *string `protobuf:"bytes,13,opt,name=name,proto3,oneof" json:"name,omitempty"`
 	// True if a failed dependency blocks the job. It stays scheduled until that dependency succeeds, or the job is retried or cancelled.
 	Blocked *bool `protobuf:"varint,14,opt,name=blocked,proto3,oneof" json:"blocked,omitempty"`
@@ -177,7 +177,9 @@ type Job struct {
 	// The job's field "type". A group with a history records it at the first delivery.
 	Type *string `protobuf:"bytes,16,opt,name=type,proto3,oneof" json:"type,omitempty"`
 	// When the last attempt began, in Unix milliseconds. It needs a history.
-	StartedMs     *int64 `protobuf:"varint,17,opt,name=started_ms,json=startedMs,proto3,oneof" json:"started_ms,omitempty"`
+	StartedMs *int64 `protobuf:"varint,17,opt,name=started_ms,json=startedMs,proto3,oneof" json:"started_ms,omitempty"`
+	// The ID of the workflow, if the job is a step.
+	Workflow      *string `protobuf:"bytes,18,opt,name=workflow,proto3,oneof" json:"workflow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -329,6 +331,13 @@ func (x *Job) GetStartedMs() int64 {
 		return *x.StartedMs
 	}
 	return 0
+}
+
+func (x *Job) GetWorkflow() string {
+	if x != nil && x.Workflow != nil {
+		return *x.Workflow
+	}
+	return ""
 }
 
 // What a scheduled job waits for.
@@ -594,7 +603,7 @@ func (x *RetryJobResponse) GetWithoutDependencies() bool {
 type CancelJobRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	// The ID of the job, or the name of its schedule.
+	// The ID of the job, or the name of its schedule or step.
 	Id            string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -997,7 +1006,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x0fNamedJobRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"\xe8\x05\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\x96\x06\n" +
 	"\x03Job\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tH\x00R\x02id\x88\x01\x01\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1f\n" +
@@ -1020,7 +1029,8 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x05waits\x18\x0f \x01(\v2\x15.millrace.v1.JobWaitsH\rR\x05waits\x88\x01\x01\x12\x17\n" +
 	"\x04type\x18\x10 \x01(\tH\x0eR\x04type\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"started_ms\x18\x11 \x01(\x03H\x0fR\tstartedMs\x88\x01\x01B\x05\n" +
+	"started_ms\x18\x11 \x01(\x03H\x0fR\tstartedMs\x88\x01\x01\x12\x1f\n" +
+	"\bworkflow\x18\x12 \x01(\tH\x10R\bworkflow\x88\x01\x01B\x05\n" +
 	"\x03_idB\v\n" +
 	"\t_attemptsB\v\n" +
 	"\t_consumerB\t\n" +
@@ -1038,7 +1048,8 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\b_blockedB\b\n" +
 	"\x06_waitsB\a\n" +
 	"\x05_typeB\r\n" +
-	"\v_started_ms\"\xe7\x01\n" +
+	"\v_started_msB\v\n" +
+	"\t_workflow\"\xe7\x01\n" +
 	"\bJobWaits\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
 	"\x06always\x18\x02 \x01(\bR\x06always\x12\x1c\n" +

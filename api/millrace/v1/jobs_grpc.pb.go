@@ -60,7 +60,7 @@ type JobsClient interface {
 	// Returns the number of jobs in each state.
 	Count(ctx context.Context, in *CountJobsRequest, opts ...grpc.CallOption) (*JobCounts, error)
 	// Retries a parked job, or ends the delay of a retrying or returned one. A blocked job runs now, without its failed or
-	// unfinished dependencies. For a dead job, use Groups.Redrive.
+	// unfinished dependencies. For a dead job, use Groups.Redrive with its dead_id, or Workflows.Retry.
 	Retry(ctx context.Context, in *RetryJobRequest, opts ...grpc.CallOption) (*RetryJobResponse, error)
 }
 
@@ -183,7 +183,7 @@ type JobsServer interface {
 	// Returns the number of jobs in each state.
 	Count(context.Context, *CountJobsRequest) (*JobCounts, error)
 	// Retries a parked job, or ends the delay of a retrying or returned one. A blocked job runs now, without its failed or
-	// unfinished dependencies. For a dead job, use Groups.Redrive.
+	// unfinished dependencies. For a dead job, use Groups.Redrive with its dead_id, or Workflows.Retry.
 	Retry(context.Context, *RetryJobRequest) (*RetryJobResponse, error)
 	mustEmbedUnimplementedJobsServer()
 }

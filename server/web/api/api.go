@@ -57,7 +57,7 @@ type API struct {
 	server  *grpc.Server
 
 	tokenFollows tokenFollows
-	jobWatches   chan struct{} // an element for each connected jobWatch; while it is full, further calls poll. Never closed
+	watches      chan struct{} // an element for each connected watch; while it is full, further calls poll. Never closed
 
 	streams sync.RWMutex    // read-locked by each streaming call
 	serving context.Context // canceled by stop, which ends the streaming calls
@@ -69,7 +69,7 @@ type API struct {
 func New(node Node, admit func(from net.Addr) error, logger *slog.Logger) *API {
 	a := &API{node: node, admit: admit, logger: logger, pool: pool{node: node, callers: map[callerKey]*caller{}}, changes: changes{node: node, waiting: map[string]map[*waiter]struct{}{}}}
 	a.tokenFollows.node = node
-	a.jobWatches = make(chan struct{}, maxJobWatches)
+	a.watches = make(chan struct{}, maxWatches)
 	a.serving, a.stop = context.WithCancel(context.Background())
 	a.server = grpc.NewServer(
 		grpc.MaxConcurrentStreams(maxStreams), grpc.NumStreamWorkers(workers),
@@ -93,11 +93,12 @@ type service struct {
 // services returns the services, keyed by Route.Service.
 func (a *API) services() map[string]service {
 	return map[string]service{
-		"Streams":  {&millracev1.Streams_ServiceDesc, &streams{API: a}},
-		"Groups":   {&millracev1.Groups_ServiceDesc, &groups{API: a}},
-		"Jobs":     {&millracev1.Jobs_ServiceDesc, &jobs{API: a}},
-		"Messages": {&millracev1.Messages_ServiceDesc, &messages{API: a}},
-		"Nodes":    {&millracev1.Nodes_ServiceDesc, &nodes{API: a}},
+		"Streams":   {&millracev1.Streams_ServiceDesc, &streams{API: a}},
+		"Groups":    {&millracev1.Groups_ServiceDesc, &groups{API: a}},
+		"Jobs":      {&millracev1.Jobs_ServiceDesc, &jobs{API: a}},
+		"Workflows": {&millracev1.Workflows_ServiceDesc, &workflows{API: a}},
+		"Messages":  {&millracev1.Messages_ServiceDesc, &messages{API: a}},
+		"Nodes":     {&millracev1.Nodes_ServiceDesc, &nodes{API: a}},
 	}
 }
 

@@ -49,7 +49,7 @@ type call struct {
 
 // servicesOf returns the services, most commonly used first.
 func servicesOf(files []protoreflect.FileDescriptor) (all []service) {
-	for _, name := range []protoreflect.Name{"Streams", "Groups", "Jobs", "Messages", "Nodes"} {
+	for _, name := range []protoreflect.Name{"Streams", "Groups", "Jobs", "Workflows", "Messages", "Nodes"} {
 		for _, file := range files {
 			if s := file.Services().ByName(name); s != nil {
 				all = append(all, service{s, callsOf(s)})

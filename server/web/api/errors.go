@@ -19,6 +19,12 @@ import (
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
+// The replies with which XQ.WORKFLOW FORGET rejects a workflow that is in use.
+const (
+	workflowUnfinished errcode.Code = "ERR workflow * has not ended*"
+	workflowAwaited    errcode.Code = "ERR other jobs still wait for the steps*"
+)
+
 // codeOfReply returns the gRPC code of an error reply.
 func codeOfReply(err error) codes.Code {
 	switch rule := errcode.RuleOf(err); {
@@ -30,11 +36,11 @@ func codeOfReply(err error) codes.Code {
 		return codes.ResourceExhausted
 	case errcode.Is(err, errcode.ColdEntriesLost):
 		return codes.DataLoss
-	case errcode.Is(err, errcode.NoGroup, errcode.NoSuchKey):
+	case errcode.Is(err, errcode.NoGroup, errcode.NoSuchKey, errcode.NoWorkflow):
 		return codes.NotFound
 	case errcode.Is(err, errcode.BusyGroup):
 		return codes.AlreadyExists
-	case errcode.Is(err, errcode.WrongType):
+	case errcode.Is(err, errcode.WrongType, workflowUnfinished, workflowAwaited):
 		return codes.FailedPrecondition
 	case errcode.Is(err, errcode.NoAuth):
 		return codes.Unauthenticated

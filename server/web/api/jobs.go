@@ -94,6 +94,7 @@ func visibleJob(ctx context.Context, job xqreply.Job) *millracev1.Job {
 		return m
 	}
 	m.Name = unlessZero(textOf(job.Name))
+	m.Workflow = unlessZero(textOf(job.Workflow))
 	m.Attempts = job.Attempts
 	m.Consumer = unlessZero(textOf(job.Consumer))
 	m.DueMs = unlessZero(job.Due)

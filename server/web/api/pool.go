@@ -58,7 +58,7 @@ const (
 
 func laneOf(cmd redis.Cmder) lane {
 	switch cmd.Args()[0] {
-	case "XRANGE", "XREVRANGE", "XREAD", "XQ.RANGE", "XQ.SCHEDULED", "XQ.JOB", "XQ.JOBS":
+	case "XRANGE", "XREVRANGE", "XREAD", "XQ.RANGE", "XQ.SCHEDULED", "XQ.JOB", "XQ.JOBS", "XQ.WORKFLOW":
 		return reads
 	case "XADD", "EVAL", "XACK", "XQ.ACK", "XQ.NACK", "XQ.TOUCH", "XQ.SCHEDULE", "PUBLISH":
 		return writes

@@ -55,6 +55,14 @@ var Routes = []Route{
 	{"POST /v1/streams/{stream}/groups/{group}/jobs/{id}/retry", "Jobs", "Retry", "*"},
 	{"POST /v1/streams/{stream}/jobs/{id}/cancel", "Jobs", "Cancel", "*"},
 
+	{"GET /v1/streams/{stream}/workflows", "Workflows", "List", ""},
+	{"GET /v1/streams/{stream}/workflows/{id}", "Workflows", "Get", ""},
+	{"DELETE /v1/streams/{stream}/workflows/{id}", "Workflows", "Forget", ""},
+	{"GET /v1/streams/{stream}/workflows/{id}/steps", "Workflows", "ListSteps", ""},
+	{"GET /v1/streams/{stream}/workflows/{id}/wait", "Workflows", "Wait", ""},
+	{"POST /v1/streams/{stream}/workflows/{id}/retry", "Workflows", "Retry", "*"},
+	{"POST /v1/streams/{stream}/workflows/{id}/cancel", "Workflows", "Cancel", "*"},
+
 	{"POST /v1/channels/{channel}/messages", "Messages", "Publish", "*"},
 	{"GET /v1/channels/{channels}/messages", "Messages", "Subscribe", ""},
 
