@@ -36,16 +36,20 @@ type consoleForm struct {
 }
 
 const (
-	streamPage = "/stream?key=KEY"
-	groupPage  = "/group?key=KEY&group=g"
+	streamPage   = "/stream?key=KEY"
+	groupPage    = "/group?key=KEY&group=g"
+	workflowPage = "/workflow?key=KEY&id=w"
 
-	withStream  = "XADD KEY 1000 f v; XADD KEY 2000 f v; XADD KEY 3000 f v;"
-	withGroup   = withStream + "XGROUP CREATE KEY g 0;"
-	withPending = withGroup + "XREADGROUP GROUP g ann COUNT 1 STREAMS KEY >;"
-	withQueue   = withGroup + "XQ.SET KEY GROUP g ACKWAIT 600000;"
-	failure     = "XREADGROUP GROUP g ann COUNT 1 STREAMS KEY >; XQ.NACK KEY g ann FATAL IDS 1 1000-0;"
-	withLetter  = withQueue + "XQ.ALTER KEY GROUP g DEADLETTER 3 {KEY}.dead;" + failure
-	withImport  = `MILLRACE MOVEREPORT {"name":"old","in_step":true,`
+	withStream     = "XADD KEY 1000 f v; XADD KEY 2000 f v; XADD KEY 3000 f v;"
+	withGroup      = withStream + "XGROUP CREATE KEY g 0;"
+	withPending    = withGroup + "XREADGROUP GROUP g ann COUNT 1 STREAMS KEY >;"
+	withQueue      = withGroup + "XQ.SET KEY GROUP g ACKWAIT 600000;"
+	failure        = "XREADGROUP GROUP g ann COUNT 1 STREAMS KEY >; XQ.NACK KEY g ann FATAL IDS 1 1000-0;"
+	withLetter     = withQueue + "XQ.ALTER KEY GROUP g DEADLETTER 3 {KEY}.dead;" + failure
+	withStep       = "XQ.SCHEDULE KEY gate IN 3600000 * f v; XQ.SCHEDULE KEY w/a/0 AFTER g 1 gate * type a;"
+	withParkedStep = "XGROUP CREATE KEY g 0 MKSTREAM; XQ.SET KEY GROUP g ACKWAIT 600000 HISTORY 600000; XSETID KEY 9999999999999-0;" +
+		"XQ.SCHEDULE KEY w/a/0 AFTER g 0 * type a; XREADGROUP GROUP g ann BLOCK 60000 STREAMS KEY >; XQ.NACK KEY g ann FATAL IDS 1 9999999999999-1;"
+	withImport = `MILLRACE MOVEREPORT {"name":"old","in_step":true,`
 )
 
 // The page of a form with a preview is opened with a preview of other values than the input.
@@ -80,6 +84,10 @@ var nodeForms = []consoleForm{
 
 	{path: "/job/cancel", page: groupPage + "&state=waiting", setup: withQueue, input: "id", result: "job 1000-0"},
 	{path: "/job/retry", page: "/job?key=KEY&group=g&id=1000-0", setup: withQueue + failure, result: "1 job"},
+
+	{path: "/workflow/retry", page: workflowPage, setup: withParkedStep, result: "Retried 1 step"},
+	{path: "/workflow/cancel", page: workflowPage, setup: withStep, result: "Cancelled workflow w"},
+	{path: "/workflow/forget", page: workflowPage, setup: withStep + "XQ.WORKFLOW CANCEL KEY w; XQ.WORKFLOW INFO KEY w BLOCK 60000", result: "Forgot workflow w"},
 
 	{path: "/key/deadline", page: "/key?key=KEY", setup: "SET KEY v", input: "in=5; unit=m", result: "Set the TTL of KEY to 5 min"},
 	{path: "/key/delete", page: "/key?key=KEY", setup: "SET KEY v", result: "Deleted key KEY"},

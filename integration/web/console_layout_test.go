@@ -143,7 +143,7 @@ func readable(t *testing.T, p *node.Server, prefix string, paths map[string]stri
 
 // faintTexts is a script that lists the texts with insufficient contrast, as defined by WCAG 2.
 const faintTexts = `(() => {
-	const parts = (colour) => colour.match(/[\d.]+/g).map(Number);
+	const parts = (colour) => colour.match(/[\d.]+/g).map((v, i) => colour.startsWith("color(srgb") && i < 3 ? v * 255 : Number(v));
 	const light = ([r, g, b]) => [r, g, b].map((v) => v / 255).map((v) => v <= 0.04045 ? v / 12.92 : ((v + 0.055) / 1.055) ** 2.4)
 		.reduce((sum, v, i) => sum + v * [0.2126, 0.7152, 0.0722][i], 0);
 	const behind = (e) => {

@@ -65,6 +65,10 @@ var actions = map[string]action{
 	"/job/cancel": withSubject(cancelJobs),
 	"/job/retry":  withSubject(retryJobs),
 
+	"/workflow/retry":  withWorkflow(retryWorkflow),
+	"/workflow/cancel": withWorkflow(cancelWorkflow),
+	"/workflow/forget": withWorkflow(forgetWorkflow),
+
 	"/clients/end":      killClient,
 	"/channels/publish": publish,
 	"/key/deadline":     withSubject(changeDeadline),

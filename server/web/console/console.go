@@ -150,6 +150,15 @@ func isNoPerm(err error) bool { return errcode.Is(err, errcode.NoPerm) }
 
 // may reports whether the user may run a command, which must include all its arguments. Pages hide the buttons for other commands.
 func (r *request) may(command ...any) bool {
+	permitted := r.permits(command...)
+	if !permitted {
+		r.denied = append(r.denied, commandName(command))
+	}
+	return permitted
+}
+
+// permits is like may, but the page does not name the command among its hidden actions.
+func (r *request) permits(command ...any) bool {
 	args := make([][]byte, len(command))
 	for i, a := range command {
 		if name, ok := a.(display.Text); ok {
@@ -158,11 +167,7 @@ func (r *request) may(command ...any) bool {
 			args[i] = fmt.Append(nil, a)
 		}
 	}
-	permitted := r.conn.May(args...)
-	if !permitted {
-		r.denied = append(r.denied, commandName(command))
-	}
-	return permitted
+	return r.conn.May(args...)
 }
 
 // ClientName is the name of the console's connections in CLIENT LIST.

@@ -88,6 +88,9 @@ func timeOf(id string, now time.Time) string {
 	}
 }
 
+// timeAt formats a time in Unix ms. It returns "" for 0.
+func timeAt(ms int64, now time.Time) string { return timeOf(strconv.FormatInt(ms, 10), now) }
+
 // IDs outside this range, the years 2001 to 2286, are not treated as timestamps.
 const firstTime, lastTime = 1_000_000_000_000, 9_999_999_999_999
 

@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // findPage holds the results of the global search field.
@@ -18,6 +19,9 @@ type findPage struct {
 	More bool  // the key search timed out, so there may be more keys
 	// With lists the streams that have an entry with this ID, if the text is an ID.
 	With []subject
+
+	Workflows       []workflow // with this ID
+	WorkflowsPartly bool       // some streams were not searched for it
 }
 
 func loadFind(r *request) (string, any, error) {
@@ -35,12 +39,43 @@ func loadFind(r *request) (string, any, error) {
 			return "", nil, err
 		}
 	}
+	if err := page.findWorkflows(r); err != nil {
+		return "", nil, err
+	}
 	found, err := r.streams(page.Text, "need", 0)
 	if err != nil {
 		return "", nil, err
 	}
 	page.Streams = *found
 	return "Search: " + display.Text(page.Text).String(), page, page.findKeys(r)
+}
+
+// findWorkflows looks up the text in the plain streams on the first page of streams.
+func (page *findPage) findWorkflows(r *request) error {
+	first, err := r.streams("", "need", 0)
+	if err != nil {
+		return err
+	}
+	page.WorkflowsPartly = len(first.Streams) < first.InAll
+
+	var searched []subject
+	var commands [][]any
+	for _, s := range first.Streams {
+		p := subjectOf(s.Database, s.Name, "")
+		mayHaveWorkflows := s.Topic == nil && (s.InAll > 0 || s.Length > 0 || s.Scheduled > 0)
+		if mayHaveWorkflows && r.mayReadWorkflow(p) {
+			searched = append(searched, p)
+			commands = append(commands, []any{"SELECT", p.Database}, xq.WorkflowCommand(string(p.Stream), page.Text))
+		}
+	}
+
+	replies := r.xq().ReadAll(commands)
+	for i, p := range searched {
+		if w, err := xqreply.WorkflowOf(replies[2*i+1]); err == nil {
+			page.Workflows = append(page.Workflows, workflow{w, p})
+		}
+	}
+	return nil
 }
 
 // findKeys searches the databases in turn, until one has more keys than the page can scan or show.

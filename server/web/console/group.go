@@ -34,6 +34,8 @@ type groupPage struct {
 	Zone         string
 	Move         *move
 	Day          []trend // metrics of the last day; empty if unknown
+
+	MayListWorkflows bool
 }
 
 // maxMembers is the maximum number of consumers on the page.
@@ -68,6 +70,7 @@ func loadGroup(r *request) (string, any, error) {
 	page.Day = r.groupDay(p, g)
 	page.list(g.Consumers)
 	if g.IsQueue() {
+		page.MayListWorkflows = g.Shards == nil && r.permits("XQ.WORKFLOW", "LIST", p.Stream)
 		if page.Jobs, err = r.jobList(p, g); err != nil {
 			return "", nil, err
 		}

@@ -53,6 +53,12 @@ func (j job) Unfinished() bool {
 // Ref returns the ID of the job, or the name of its schedule until it has one.
 func (j job) Ref() display.Text { return display.Text(cmp.Or(j.ID, j.Name)) }
 
+// BriefName returns the name of the job's schedule or step, shortened for a sentence.
+func (j job) BriefName() string { return display.Text(j.Name).Short() }
+
+// BriefWorkflow is like BriefName for the ID of the job's workflow.
+func (j job) BriefWorkflow() string { return display.Text(j.Workflow).Short() }
+
 // BriefError returns the error's message, truncated for a row in a list.
 func (j job) BriefError() display.Text { return abridge(messageOf(display.Text(j.Error)), 160) }
 

@@ -124,7 +124,7 @@ func (l *jobList) load(r *request, p subject) error {
 			return err
 		}
 		for _, j := range jobs {
-			when := timeOf(strconv.FormatInt(cmp.Or(j.Finished, j.Due), 10), r.now())
+			when := timeAt(cmp.Or(j.Finished, j.Due), r.now())
 			if j.Waits != nil {
 				when = xq.DescribeWaits(j.Waits)
 			}

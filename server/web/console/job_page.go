@@ -2,7 +2,6 @@ package console
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +22,7 @@ type jobPage struct {
 	Cause        string        // why the job was dead-lettered, if its error does not explain that
 	MissingFrom  display.Text  // the stream that lacks the dead letter, or ""
 	Dependencies *dependencies // nil unless the job waits for others
+	WorkflowURL  string        // of the job's workflow, or of one whose ID found no job; "" if the user may not open it
 
 	HasEntry, HasHistory bool
 	MayRetry, MayCancel  bool
@@ -50,6 +50,7 @@ func loadJob(r *request) (string, any, error) {
 	page := &jobPage{subject: p, job: j, Facts: j.facts(r.now()), Reports: j.reports(), HasHistory: settings.has("HISTORY")}
 	page.MayRetry, page.MayCancel = r.mayRetry(p, j, settings.DeadLetters()), r.mayCancel(p, j)
 	page.Dependencies = dependenciesOf(p, j.Waits)
+	page.WorkflowURL = r.workflowURL(p, j)
 	page.MayRunAnyway = j.Blocked() && r.may("XQ.RETRY", p.Stream, j.Waits.Group, "NAME", ref)
 	if j.DeadID != "" && j.RedrivenAs == "" {
 		page.loadDeadLetter(r, subjectOf(p.Database, deadLettersOr(settings.DeadLetters(), p), ""))
@@ -62,6 +63,24 @@ func loadJob(r *request) (string, any, error) {
 		page.Fields, page.HasEntry, page.Failures = entryWith(full[0].Fields).Whole(), full[0].InStream, failuresOf(full[0].Failed, r.now())
 	}
 	return "Job " + j.Ref().Short() + " of " + p.Stream.Short(), page, nil
+}
+
+// workflowURL implements jobPage.WorkflowURL.
+func (r *request) workflowURL(p subject, j job) string {
+	switch {
+	case !r.mayReadWorkflow(p):
+		return ""
+	case j.Workflow != "":
+		return p.WorkflowLink("/workflow", j.Workflow)
+	case j.State != xqreply.JobUnknown:
+		return ""
+	}
+
+	id := string(j.Ref())
+	if _, err := r.xq().Workflow(string(p.Stream), id); err != nil {
+		return ""
+	}
+	return p.WorkflowLink("/workflow", id)
 }
 
 // loadDeadLetter looks up the job's dead letter, without which it cannot be retried.
@@ -88,7 +107,7 @@ type failure struct {
 
 func failuresOf(attempts []xqreply.Attempt, now time.Time) (all []failure) {
 	for _, a := range attempts {
-		all = append(all, failure{timeOf(strconv.FormatInt(a.Ended, 10), now), display.Text(a.Consumer), display.Text(errtext.WithCauses(a.Error))})
+		all = append(all, failure{timeAt(a.Ended, now), display.Text(a.Consumer), display.Text(errtext.WithCauses(a.Error))})
 	}
 	return all
 }
@@ -98,9 +117,9 @@ func (j job) facts(now time.Time) []stat {
 	all := []stat{
 		{"Attempts", ""},
 		{"Added", timeOf(j.ID, now)},
-		{"Next attempt", timeOf(strconv.FormatInt(j.Due, 10), now)},
-		{"Started", timeOf(strconv.FormatInt(j.Started, 10), now)},
-		{"Finished", timeOf(strconv.FormatInt(j.Finished, 10), now)},
+		{"Next attempt", timeAt(j.Due, now)},
+		{"Started", timeAt(j.Started, now)},
+		{"Finished", timeAt(j.Finished, now)},
 	}
 	if j.State == xqreply.JobScheduled {
 		all[2].Name = "Due"

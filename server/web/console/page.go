@@ -33,24 +33,26 @@ type page struct {
 
 // pages maps paths to pages.
 var pages = map[string]*page{
-	"/{$}":      {name: "overview", nav: "/", load: loadOverview},
-	"/nodes":    {name: "nodes", nav: "/nodes", load: loadNodes},
-	"/streams":  {name: "streams", nav: "/streams", load: loadStreams},
-	"/stream":   {name: "stream", nav: "/streams", load: loadStream},
-	"/entry":    {name: "entry", nav: "/streams", load: loadEntry},
-	"/groups":   {name: "groups", nav: "/groups", load: loadGroups},
-	"/group":    {name: "group", nav: "/groups", load: loadGroup},
-	"/job":      {name: "job", nav: "/groups", load: loadJob},
-	"/letters":  {name: "letters", nav: "/letters", load: loadDeadLetters},
-	"/clients":  {name: "clients", nav: "/clients", load: loadClients},
-	"/users":    {name: "users", nav: "/users", load: loadUsers},
-	"/keys":     {name: "keys", nav: "/keys", load: loadKeys, static: true},
-	"/key":      {name: "key", nav: "/keys", load: loadKey},
-	"/history":  {name: "history", nav: "/history", load: loadHistory},
-	"/channels": {name: "channels", nav: "/channels", load: loadChannels},
-	"/moving":   {name: "moving", nav: "/moving", load: loadImport},
-	"/terminal": terminalPage,
-	"/find":     {name: "find", load: loadFind},
+	"/{$}":       {name: "overview", nav: "/", load: loadOverview},
+	"/nodes":     {name: "nodes", nav: "/nodes", load: loadNodes},
+	"/streams":   {name: "streams", nav: "/streams", load: loadStreams},
+	"/stream":    {name: "stream", nav: "/streams", load: loadStream},
+	"/entry":     {name: "entry", nav: "/streams", load: loadEntry},
+	"/groups":    {name: "groups", nav: "/groups", load: loadGroups},
+	"/group":     {name: "group", nav: "/groups", load: loadGroup},
+	"/job":       {name: "job", nav: "/groups", load: loadJob},
+	"/workflows": {name: "workflows", nav: "/groups", load: loadWorkflows},
+	"/workflow":  {name: "workflow", nav: "/groups", load: loadWorkflow},
+	"/letters":   {name: "letters", nav: "/letters", load: loadDeadLetters},
+	"/clients":   {name: "clients", nav: "/clients", load: loadClients},
+	"/users":     {name: "users", nav: "/users", load: loadUsers},
+	"/keys":      {name: "keys", nav: "/keys", load: loadKeys, static: true},
+	"/key":       {name: "key", nav: "/keys", load: loadKey},
+	"/history":   {name: "history", nav: "/history", load: loadHistory},
+	"/channels":  {name: "channels", nav: "/channels", load: loadChannels},
+	"/moving":    {name: "moving", nav: "/moving", load: loadImport},
+	"/terminal":  terminalPage,
+	"/find":      {name: "find", load: loadFind},
 }
 
 // redirect is the error with which a page's loader redirects to another URL.
@@ -127,7 +129,7 @@ func (v *view) Denied() string {
 // commandName returns the name of a command, with its subcommand.
 func commandName(command []any) string {
 	name := fmt.Sprint(command[0])
-	if len(command) > 1 && slices.Contains([]string{"ACL", "CLIENT", "CONFIG", "MILLRACE", "XGROUP"}, name) {
+	if len(command) > 1 && slices.Contains([]string{"ACL", "CLIENT", "CONFIG", "MILLRACE", "XGROUP", "XQ.WORKFLOW"}, name) {
 		return name + " " + fmt.Sprint(command[1])
 	}
 	return name
