@@ -79,8 +79,8 @@ func TestAWorkflowIsOneThing(t *testing.T) {
 			XQ.JOB jobs g NAME w/a/0 => "state", "dead"`,
 			flowRedrive + "1]", "PASS 0", flowInfo + `"state", "running"`, `XQ.JOB jobs g #c => "name", "w/a/0"`},
 		"a deleted step leaves it incomplete": {flowQueue, addStep("w/a/0"), "PASS 0\nXDEL jobs #a", flowInfo + `"state", "incomplete"`},
-		"a dead step can be cancelled alone": {flowQueue, flowDLQ, addStep("w/a/0"), "PASS 0", killA, "XQ.CANCEL jobs w/a/0 => 1",
-			flowInfo + `"state", "incomplete"`, flowRedrive + "0]"},
+		"a dead step can be cancelled alone": {flowQueue, flowDLQ, addStep("w/a/0"), addStep("w/b/0", "w/a/0"), "PASS 0", killA,
+			"XQ.CANCEL jobs w/a/0 => 1", flowInfo + `"state", "running"`, "PASS 0", flowInfo + `"state", "incomplete"`, flowRedrive + "0]"},
 		"its cleanup waits for the handlers": {flowQueue, flowChain, "R w => #a", flowCancel,
 			flowInfo + `"state", "cancelling"`, flowSteps + `"state", "cancelling"`, `XQ.JOB jobs g NAME w/b/0 => "cancelled"
 			XQ.TOUCH jobs g w IDS 1 #a => [-1]

@@ -176,7 +176,7 @@ func (w *Graph) replaceDependency(old, d *Dependency) {
 	w.storeDependency(old, d)
 	w.countStep(old, d)
 	if old != nil && old.edges > 0 && (d == nil || d.edges == 0) {
-		trees.Of(w.queued).Delete(edge{on: old.Key})
+		w.dequeue(old.Key)
 	}
 }
 

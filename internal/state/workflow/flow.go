@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"math"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
 )
@@ -22,6 +23,7 @@ type Flow struct {
 
 	cancelled  bool
 	forgetting bool
+	settling   bool // set only in a copy: a change of a step has yet to reach its dependents
 	sweep
 }
 
@@ -86,7 +88,7 @@ func (f *Flow) State() FlowState {
 		return FlowDone
 	case ended:
 		return FlowIncomplete
-	case f.counts[Open]+f.counts[Stopping] == 0 && !f.sweeping:
+	case f.counts[Open]+f.counts[Stopping] == 0 && !f.sweeping && !f.settling:
 		return FlowBlocked
 	case f.cancelled:
 		return FlowCancelling
@@ -165,10 +167,30 @@ func (w *Graph) Flow(id string) *Flow {
 	}
 
 	f := *stored
+	f.settling = stored.State() == FlowBlocked && w.hasQueuedStep(id)
 	f.Created += w.offset
 	f.Finished = int64(one(f.Ended())) * (f.Finished + w.offset)
 	f.Cancelled = int64(one(f.cancelled)) * (f.Cancelled + w.offset)
 	return &f
+}
+
+// hasQueuedStep reports whether Propagate has work for a step of a workflow, whose dependents may then no longer be blocked.
+func (w *Graph) hasQueuedStep(id string) (found bool) {
+	trees.Of(w.queued).Ascend(edge{on: Key{Name: id + "/"}}, func(e edge) bool {
+		found = workflowOf(e.on.Name) == id
+		return !found && strings.HasPrefix(e.on.Name, id+"/")
+	})
+	return found
+}
+
+// dequeue ends the propagation of a dependency's change.
+func (w *Graph) dequeue(k Key) {
+	if _, ok := trees.Of(w.queued).Delete(edge{on: k}); !ok {
+		return
+	}
+	if f := w.flow(workflowOf(k.Name)); f != nil && f.State() == FlowBlocked {
+		w.changedFlows = append(w.changedFlows, f.ID)
+	}
 }
 
 // Unfinished yields copies of the workflows that are blocked, or of those that are ongoing, in byte order from an ID.

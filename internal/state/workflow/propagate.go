@@ -42,7 +42,7 @@ func (w *Graph) advance(k Key, h Host) (cost int, more bool) {
 	}
 	e, ok := seek(w.edges, from)
 	if !ok || e.on != k {
-		trees.Of(w.queued).Delete(from)
+		w.dequeue(k)
 		return 1, false
 	}
 	trees.Of(w.queued).Set(edge{on: k, job: e.job + "\x00"})
