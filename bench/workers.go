@@ -29,7 +29,7 @@ func workerCases() []*testCase {
 	}, {
 		name: "workers/workflows", title: "Node.js workflows against BullMQ's flows: one at a time, concurrency 50, fsync always",
 		mode: always, peers: []kind{redis}, fresh: true,
-		metrics: []metric{{name: "fan-in of 1,000", unit: "jobs/s", goal: 2}, {name: "chain of 100", unit: "jobs/s"}},
+		metrics: []metric{{name: "fan-in of 1,000", unit: "jobs/s", goal: 2}, {name: "chain of 100", unit: "jobs/s", goal: 1.1}},
 		measure: func(j *job) ([]float64, error) { return j.nodeRates("bench/clients/workflows.mjs", 20_000) },
 	}, {
 		name: "workers/python", title: "Python worker against Celery's fastest pool: empty handlers, concurrency 50, fsync always",

@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/workflow"
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -113,8 +114,7 @@ func isCancelledStep(s *keyspace.StreamValue, id streams.ID) bool {
 	if d == nil {
 		return false
 	}
-	n, _ := workflow.ParseName(d.Name)
-	return d.State == workflow.Cancelled || s.Workflows().IsCancelled(n.Workflow)
+	return d.State == workflow.Cancelled || s.Workflows().IsCancelled(stepname.WorkflowOf(d.Name))
 }
 
 // awaitsFirstWorker reports whether jobs wait for an entry in a group that is not yet a work queue. s may be nil.

@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/workflow"
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -18,23 +19,23 @@ import (
 
 // stepName reports whether a job that is added with AFTER is a step. Its name must have its type, or all
 // jobs with names such as invoice/2026/12 would form one workflow, which might never end.
-func stepName(c *Call, name string, fields [][]byte) (n workflow.Name, ok bool) {
+func stepName(c *Call, name string, fields [][]byte) (n stepname.Name, ok bool) {
 	if c.Level < feature.WholeWorkflows {
 		return n, false
 	}
-	n, ok = workflow.ParseName(name)
-	return n, ok && n.Type() == string(groups.TypeOf(fields))
+	n, ok = stepname.Parse(name)
+	return n, ok && n.Type == string(groups.TypeOf(fields))
 }
 
 // mayBeStep is like stepName for a job that the graph does not track. The history has no type for a job
 // that has not been delivered since feature.JobTypes.
-func mayBeStep(name string, j *groups.Job) (n workflow.Name, ok bool) {
-	n, ok = workflow.ParseName(name)
-	return n, ok && (j.Type == n.Type() || (j.Type == "" && j.Started == 0))
+func mayBeStep(name string, j *groups.Job) (n stepname.Name, ok bool) {
+	n, ok = stepname.Parse(name)
+	return n, ok && (j.Type == n.Type || (j.Type == "" && j.Started == 0))
 }
 
 // checkAccepts returns an error if the workflow of a step takes no additions. s may be nil.
-func checkAccepts(s *keyspace.StreamValue, n workflow.Name) error {
+func checkAccepts(s *keyspace.StreamValue, n stepname.Name) error {
 	if s == nil {
 		return nil
 	}
@@ -106,7 +107,7 @@ func adoptSteps(c *Call, s *keyspace.StreamValue, id string) {
 // adoptStep tracks a job if its name denotes a workflow, and the stream knows its state in a group. It reads no entry.
 func adoptStep(c *Call, s *keyspace.StreamValue, id, name, group string) {
 	w := s.Workflows()
-	if n, ok := workflow.ParseName(name); !ok || n.Workflow != id || w.Step(name) != nil {
+	if n, ok := stepname.Parse(name); !ok || n.Workflow != id || w.Step(name) != nil {
 		return
 	}
 	if j := w.Job(name); j != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/workflow"
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -154,12 +155,12 @@ func appendStep(b []byte, c *Call, s *keyspace.StreamValue, d *workflow.Dependen
 	if waiting := w.Job(d.Name); waiting != nil {
 		blocker, _ = w.BlockedBy(waiting)
 	}
-	name, _ := workflow.ParseName(d.Name)
+	name, _ := stepname.Parse(d.Name)
 	added, finished := w.Times(d)
 
 	m := mapReply{wire.AppendMap(b, c.Proto, 15), c.Proto}
 	m.text("name", d.Name, true)
-	m.text("type", name.Type(), true)
+	m.text("type", name.Type, true)
 	m.text("state", stepState(c, s, d, began), true)
 	m.id("id", d.ID)
 	m.count("always", Yes(d.Step.Always))

@@ -132,8 +132,8 @@ func newWorkflowCancel() *cobra.Command {
 func newWorkflowForget() *cobra.Command {
 	c := newClientCommand("forget stream workflow", "Delete the records of an ended workflow, so that its ID can be used again",
 		"  millrace workflow forget jobs order-7")
-	c.Long = "Delete the states and results of a workflow that has ended, after a confirmation.\n" +
-		"Adding a workflow with that ID then runs every step again."
+	c.Long = "Delete the names and states of the steps of a workflow that has ended, after a\n" +
+		"confirmation. Adding a workflow with that ID then runs every step again."
 	return c.asks().changesWorkflow((*admin.Admin).ForgetWorkflow)
 }
 

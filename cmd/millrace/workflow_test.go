@@ -50,7 +50,7 @@ func TestWorkflowIsCanceledAndForgotten(t *testing.T) {
 		{"", 0, "workflow cancel q o --yes", "Canceled workflow o."},
 		{"", 4, "workflow wait q o", "the workflow is cancelled"},
 		{"", 0, "workflow cancel q o", "was already canceled"},
-		{"", 64, "workflow forget q o", "deletes the states and results of 2 steps"},
+		{"", 64, "workflow forget q o", "deletes the names and states of 2 steps"},
 		{"", 0, "workflow forget q o --yes", "Forgot workflow o."},
 		{"", 5, "workflow wait q o", "no workflow"},
 	})

@@ -7,5 +7,5 @@
 //  2. Steps are retried oldest first, so those with the same ORDERBY value keep their order.
 //
 // Imported by server/xq and by the Go library for workers. The Node and Python packages send the
-// same commands.
+// same commands, but page by page, in the order of the names.
 package xqretry

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -80,6 +81,6 @@ func (j *currentJob) findWorkflow(ctx context.Context) (*Workflow, error) {
 	}
 
 	w := q.Workflow(id)
-	w.branch = branchOf(name)
+	w.parentHash = stepname.Hash(name)
 	return w, nil
 }

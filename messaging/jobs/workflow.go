@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
@@ -34,9 +36,9 @@ type Workflow struct {
 	counts map[string]int // of the steps of each type
 
 	// These are set only by CurrentWorkflow.
-	parent *currentJob
-	branch string // follows id in the IDs of the steps
-	stored int    // the steps that Add need not send again
+	parent     *currentJob
+	parentHash string // empty unless parent is a step
+	stored     int    // the steps that Add need not send again
 }
 
 // Workflow returns the workflow with an id, without any steps to add. An empty id selects a random one.
@@ -74,7 +76,9 @@ type Step struct {
 // ID returns the ID for Type.Result, Queue.Job and Queue.Abort: <workflow ID>/<type>/<number>,
 // where the steps of each type count from 0. If a step has added this one through CurrentWorkflow,
 // /~<hash of that step's ID> follows the workflow ID.
-func (s *Step) ID() string { return stepID(s.workflow.id+s.workflow.branch, s.typeName, s.number) }
+func (s *Step) ID() string {
+	return stepname.Name{Workflow: s.workflow.id, Parent: s.workflow.parentHash, Type: s.typeName, Number: strconv.Itoa(s.number)}.String()
+}
 
 // Step adds a job to a workflow. It runs after the given steps, at most 10,000, have succeeded. Its
 // handler gets their results from Type.Results. Workflow.Add reports the errors.

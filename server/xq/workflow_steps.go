@@ -2,12 +2,11 @@ package xq
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"slices"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/internal/xqreply"
 )
 
@@ -25,18 +24,19 @@ type Step struct {
 
 // InRunOrder sorts the steps of a workflow by depth, and then by name, with /2 before /10. It
 // ignores references to jobs that are not among them.
-func InRunOrder(workflow string, from []xqreply.Step) []Step {
+func InRunOrder(from []xqreply.Step) []Step {
 	steps := make([]Step, len(from))
 	byName := make(map[string]*Step, len(from))
 	byHash := make(map[string]string, len(from))
 	for i, s := range from {
 		steps[i].Step = s
 		byName[s.Name] = &steps[i]
-		byHash[HashOfStep(s.Name)] = s.Name
+		byHash[stepname.Hash(s.Name)] = s.Name
 	}
 
 	for i := range steps {
-		steps[i].AddedBy = byHash[ParentHash(workflow, steps[i].Name)]
+		name, _ := stepname.Parse(steps[i].Name)
+		steps[i].AddedBy = byHash[name.Parent]
 	}
 	setDepths(byName)
 
@@ -44,22 +44,6 @@ func InRunOrder(workflow string, from []xqreply.Step) []Step {
 		return cmp.Or(cmp.Compare(a.Depth, b.Depth), compareNames(a.Name, b.Name))
 	})
 	return steps
-}
-
-// HashOfStep returns the text that follows the ~ in the names of the steps that a step adds.
-func HashOfStep(name string) string {
-	sum := sha256.Sum256([]byte(name))
-	return hex.EncodeToString(sum[:8])
-}
-
-// ParentHash returns the hash in a name of the form <workflow>/~<hash>/<type>/<n>, or "".
-func ParentHash(workflow, name string) string {
-	rest, isAdded := strings.CutPrefix(name, workflow+"/~")
-	hash, typeAndNumber, _ := strings.Cut(rest, "/")
-	if !isAdded || !strings.Contains(typeAndNumber, "/") {
-		return ""
-	}
-	return hash
 }
 
 func setDepths(byName map[string]*Step) {

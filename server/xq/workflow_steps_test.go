@@ -11,7 +11,7 @@ import (
 
 func TestStepsAreSortedByDepthAndNumber(t *testing.T) {
 	const added = "w/~" + "ba7816bf8f01cfea" // the SHA-256 of "abc"
-	steps := xq.InRunOrder("w", []xqreply.Step{
+	steps := xq.InRunOrder([]xqreply.Step{
 		{Name: "w/a/0", After: []string{"abc", added + "/page/10", "outside"}, State: xqreply.JobBlocked},
 		{Name: added + "/page/10", State: xqreply.JobDead},
 		{Name: added + "/page/2", State: xqreply.JobDone},

@@ -57,7 +57,7 @@ type WorkflowsClient interface {
 	//
 	// It also requires the permission +xdel.
 	Cancel(ctx context.Context, in *WorkflowRequest, opts ...grpc.CallOption) (*CancelWorkflowResponse, error)
-	// Deletes the states and results of a workflow that has ended. Adding a workflow with that ID then runs every step again. It
+	// Deletes the names and states of the steps of a workflow that has ended. Adding a workflow with that ID then runs every step again. It
 	// fails with FAILED_PRECONDITION if the workflow has not ended, or other jobs wait for its steps.
 	Forget(ctx context.Context, in *WorkflowRequest, opts ...grpc.CallOption) (*ForgetWorkflowResponse, error)
 	// Returns a page of a stream's unfinished workflows: first the blocked ones, then by ID.
@@ -171,7 +171,7 @@ type WorkflowsServer interface {
 	//
 	// It also requires the permission +xdel.
 	Cancel(context.Context, *WorkflowRequest) (*CancelWorkflowResponse, error)
-	// Deletes the states and results of a workflow that has ended. Adding a workflow with that ID then runs every step again. It
+	// Deletes the names and states of the steps of a workflow that has ended. Adding a workflow with that ID then runs every step again. It
 	// fails with FAILED_PRECONDITION if the workflow has not ended, or other jobs wait for its steps.
 	Forget(context.Context, *WorkflowRequest) (*ForgetWorkflowResponse, error)
 	// Returns a page of a stream's unfinished workflows: first the blocked ones, then by ID.

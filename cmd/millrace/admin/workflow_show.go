@@ -64,7 +64,7 @@ func (a *Admin) ShowWorkflow(ctx context.Context, stream, id string, limit int) 
 		return FullWorkflow{}, err
 	}
 
-	steps := xq.InRunOrder(id, found)
+	steps := xq.InRunOrder(found)
 	full := FullWorkflow{Workflow: workflowOf(w), Types: []StepType{}, Steps: []Step{}, limit: limit}
 	for _, ofType := range xq.ByType(steps) {
 		full.Types = append(full.Types, stepTypeOf(ofType))

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/internal/stepname"
 )
 
 // CancelFlow only marks a workflow. A sweep then visits its steps by name, and cancels those that are not
@@ -104,7 +105,7 @@ func (w *Graph) sweepStep(d Dependency, h Host, abort func(Dependency)) (cost in
 
 // withholds cancels or holds a ready job if its workflow is cancelled, and reports whether it has.
 func (w *Graph) withholds(j *Job, h Host) bool {
-	f := w.flow(workflowOf(j.Name))
+	f := w.flow(stepname.WorkflowOf(j.Name))
 	if f == nil || !f.cancelled || f.forgetting {
 		return false
 	}

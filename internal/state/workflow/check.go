@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/internal/stepname"
 )
 
 // Check verifies the invariants of doc.go. It visits the whole graph.
@@ -105,7 +106,7 @@ func (w *Graph) checkFlows() error {
 }
 
 func (w *Graph) checkJob(j *Job) error {
-	if f := w.flow(workflowOf(j.Name)); j.held && (f == nil || w.Step(j.Name) == nil || !(f.hasHeld || f.sweeping)) {
+	if f := w.flow(stepname.WorkflowOf(j.Name)); j.held && (f == nil || w.Step(j.Name) == nil || !(f.hasHeld || f.sweeping)) {
 		return corrupt("job %q is held for ever", j.Name)
 	}
 

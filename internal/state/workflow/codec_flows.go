@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/internal/stepname"
 )
 
 // time appends a time of the graph as an absolute one, or 0 if it does not apply.
@@ -53,7 +54,7 @@ func (w *Graph) readStep(r *reader) {
 	for n := r.Uvarint(); n > 0 && !r.Failed; n-- {
 		s.After = append(s.After, r.text())
 	}
-	if old == nil || w.Step(old.Name) != nil || w.flow(workflowOf(old.Name)) == nil || workflowOf(old.Name) == "" {
+	if old == nil || w.Step(old.Name) != nil || w.flow(stepname.WorkflowOf(old.Name)) == nil || stepname.WorkflowOf(old.Name) == "" {
 		r.Fail()
 		return
 	}
@@ -63,7 +64,7 @@ func (w *Graph) readStep(r *reader) {
 	r.require(!s.died || d.State == Cancelled)
 	w.storeDependency(old, &d)
 	w.indexStep(&d)
-	w.flow(workflowOf(d.Name)).count(&d, 1)
+	w.flow(stepname.WorkflowOf(d.Name)).count(&d, 1)
 }
 
 func (w *Graph) finishFlows() {

@@ -5,7 +5,7 @@
 // group, and exists while any job waits for it. A change of a Dependency only queues it. Propagate then visits
 // its edges in steps, so that no command's cost depends on the number of dependents.
 //
-// A step is a job whose name denotes a workflow (name.go). It has a Dependency from Track on, with or without
+// A step is a job whose name denotes a workflow (package stepname). It has a Dependency from Track on, with or without
 // edges, until its workflow is forgotten (step.go). A Flow counts the states of its steps, so that the state of a
 // workflow costs one lookup (flow.go). Cancelling or forgetting a workflow marks it, and the work follows in parts (cancel.go).
 //

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/internal/stepname"
 )
 
 // Flow summarizes the steps of one workflow. It exists as long as it has any.
@@ -177,7 +178,7 @@ func (w *Graph) Flow(id string) *Flow {
 // hasQueuedStep reports whether Propagate has work for a step of a workflow, whose dependents may then no longer be blocked.
 func (w *Graph) hasQueuedStep(id string) (found bool) {
 	trees.Of(w.queued).Ascend(edge{on: Key{Name: id + "/"}}, func(e edge) bool {
-		found = workflowOf(e.on.Name) == id
+		found = stepname.WorkflowOf(e.on.Name) == id
 		return !found && strings.HasPrefix(e.on.Name, id+"/")
 	})
 	return found
@@ -188,7 +189,7 @@ func (w *Graph) dequeue(k Key) {
 	if _, ok := trees.Of(w.queued).Delete(edge{on: k}); !ok {
 		return
 	}
-	if f := w.flow(workflowOf(k.Name)); f != nil && f.State() == FlowBlocked {
+	if f := w.flow(stepname.WorkflowOf(k.Name)); f != nil && f.State() == FlowBlocked {
 		w.changedFlows = append(w.changedFlows, f.ID)
 	}
 }
@@ -214,7 +215,7 @@ func (w *Graph) countStep(old, d *Dependency) {
 	if change == (Flow{}) {
 		return
 	}
-	w.editFlow(workflowOf(cmp.Or(old, d).Name), func(f *Flow) {
+	w.editFlow(stepname.WorkflowOf(cmp.Or(old, d).Name), func(f *Flow) {
 		f.count(old, -1)
 		f.count(d, 1)
 	})

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -101,7 +102,7 @@ func (w *Graph) Steps(id, from string) iter.Seq[*Dependency] {
 }
 
 // Spares reports whether a new step would run although its workflow is cancelled, because a spared step adds it.
-func (w *Graph) Spares(n Name) bool {
+func (w *Graph) Spares(n stepname.Name) bool {
 	if n.Parent == "" {
 		return false
 	}
@@ -116,7 +117,7 @@ func (w *Graph) Track(d Dependency, step Step) {
 	if old != nil {
 		d = *old
 	}
-	n, _ := ParseName(d.Name)
+	n, _ := stepname.Parse(d.Name)
 	if w.flow(n.Workflow) == nil {
 		w.replaceFlow(nil, &Flow{ID: n.Workflow, Group: d.Group, Created: w.clock()})
 	}
@@ -134,19 +135,19 @@ func (w *Graph) TrackJob(j *Job) {
 }
 
 func (w *Graph) indexStep(d *Dependency) {
-	id := workflowOf(d.Name)
+	id := stepname.WorkflowOf(d.Name)
 	trees.Of(w.steps).Set(member{id, d.Name})
 	if d.Step.spared {
-		trees.Of(w.spared).Set(member{id, hashOf(d.Name)})
+		trees.Of(w.spared).Set(member{id, stepname.Hash(d.Name)})
 	}
 }
 
 // untrack reverses Track. The dependency stays if jobs wait for it.
 func (w *Graph) untrack(d *Dependency) {
-	id := workflowOf(d.Name)
+	id := stepname.WorkflowOf(d.Name)
 	trees.Of(w.steps).Delete(member{id, d.Name})
 	if d.Step.spared {
-		trees.Of(w.spared).Delete(member{id, hashOf(d.Name)})
+		trees.Of(w.spared).Delete(member{id, stepname.Hash(d.Name)})
 	}
 
 	rest := *d
@@ -164,7 +165,7 @@ func (w *Graph) noteChange(old, d *Dependency) {
 	if !step.died {
 		step.finished = w.clock()
 	}
-	if d.State == Dead && w.flow(workflowOf(d.Name)).cancelled { // no redrive will revive it
+	if d.State == Dead && w.flow(stepname.WorkflowOf(d.Name)).cancelled { // no redrive will revive it
 		d.State, step.died = Cancelled, true
 	}
 	d.Step = &step

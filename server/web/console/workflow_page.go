@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/web/console/flowchart"
 	"github.com/millrace-io/millrace/server/web/loopback"
@@ -109,7 +109,7 @@ func (page *workflowPage) loadSteps(r *request) error {
 		page.Loaded = len(found)
 	}
 
-	steps := xq.InRunOrder(page.ID, found)
+	steps := xq.InRunOrder(found)
 	for _, s := range steps {
 		if s.LacksRecord() {
 			page.Dropped++
@@ -198,9 +198,9 @@ type stepLink struct{ Label, URL string }
 
 // StepLink returns the link to a job. The label of a step omits the workflow's ID and the hash.
 func (page *workflowPage) StepLink(name string) stepLink {
-	label, isStep := strings.CutPrefix(name, page.ID+"/")
-	if hash := xq.ParentHash(page.ID, name); isStep && hash != "" {
-		label = strings.TrimPrefix(label, "~"+hash+"/")
+	label := name
+	if n, _ := stepname.Parse(name); n.Workflow == page.ID {
+		label = n.Short()
 	}
 
 	link := stepLink{Label: display.Text(label).Short()}

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/nodetest"
 	"github.com/millrace-io/millrace/server/servertest"
-	"github.com/millrace-io/millrace/server/xq"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 func workflowConsole(t *testing.T) (*nodetest.Node, *servertest.Client, *servertest.Reader) {
 	p, c, r := jobConsole(t, " HISTORY 600000")
 	const receive = "XREADGROUP GROUP g ann COUNT 1 BLOCK 60000 STREAMS s >"
-	added := "<hr>doc/~" + xq.HashOfStep("<hr>doc/upload/0")
+	added := "<hr>doc/~" + stepname.Hash("<hr>doc/upload/0")
 	c.Expect(t, `XQ.ABORT s 3-0
 		XSETID s 9999999999999-0
 		XQ.SCHEDULE s <hr>doc/upload/0 AFTER g 0 * type upload
@@ -82,7 +82,7 @@ func TestConsoleRetriesCancelsAndForgetsAWorkflow(t *testing.T) {
 	r.Shows(workflowPath, "it has ended", "Forget workflow")
 	r.Shows("/workflows?key=s", "No unfinished workflows")
 
-	r.Submits("/workflow/forget"+workflowQuery, "", "deletes the states and results of 3 steps")
+	r.Submits("/workflow/forget"+workflowQuery, "", "deletes the names and states of 3 steps")
 	r.Submits("/workflow/forget"+workflowQuery, "yes=1", "Forgot workflow")
 	r.Shows(workflowPath, "Not found")
 }

@@ -57,7 +57,7 @@ func (c Planner) ForgetWorkflow(stream, id string) (Plan, error) {
 	}
 
 	p := Plan{Commands: [][]string{{"XQ.WORKFLOW", "FORGET", stream, id}}, Entries: Count{N: int(w.Steps)}}
-	p.affect("deletes the states and results of " + p.Entries.Of("step", "steps"))
+	p.affect("deletes the names and states of " + p.Entries.Of("step", "steps"))
 	p.warn("lets a new workflow with this ID run every step again")
 
 	p.run = func() (Result, error) {

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/internal/xqreply"
 	"github.com/millrace-io/millrace/server/web/console/flowchart"
 	"github.com/millrace-io/millrace/server/xq"
@@ -30,7 +31,7 @@ func chain(n int, name func(i int) string) (steps []xqreply.Step) {
 }
 
 func graphOf(steps []xqreply.Step) *flowchart.Graph {
-	return flowchart.NewGraph(xq.InRunOrder("w", steps))
+	return flowchart.NewGraph(xq.InRunOrder(steps))
 }
 
 // describe writes a box as its title, the number of its steps, and the boxes that it follows. A lane
@@ -61,7 +62,7 @@ func describe(g *flowchart.Graph) string {
 }
 
 func TestGraph(t *testing.T) {
-	added := "~" + xq.HashOfStep("w/upload/0")
+	added := "~" + stepname.Hash("w/upload/0")
 	stuck := chain(100, func(i int) string { return fmt.Sprint("t", i, "/0") })
 	stuck[40].State = xqreply.JobDead
 	for i := 41; i < len(stuck); i++ {
