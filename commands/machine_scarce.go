@@ -34,7 +34,7 @@ var scarcities = [...]struct {
 var errIndexingWaits = errors.New("TRYAGAIN the stream is still being indexed for COMPACTBY, which waits for memory: raise maxmemory")
 
 // WatchMemory sets the function that returns the node's memory use and maxmemory, which is 0 for no
-// limit. Only Maintenance calls it.
+// limit. Only Maintenance and NextMaintenance call it.
 func (m *Machine) WatchMemory(measure func() (used, limit int64)) { m.memory = measure }
 
 // scarcityChange returns the internal command that brings the state up to date with the node's memory,

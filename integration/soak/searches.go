@@ -73,7 +73,7 @@ func searches() ([]search, error) {
 		{"damaged packs", []test{{pkgDir: "integration/damage", run: "^TestOperator", args: "-seed=% -seeds=10"}}},
 		{"conservation of jobs", []test{{pkgDir: "integration/sim", run: "^TestJobsAreConserved$", args: "-seed=% -job-steps=3000"}}},
 		{"workflows", []test{
-			{pkgDir: "integration/settings", run: "^TestWorkflows", args: "-seed=% -seeds=4"},
+			{pkgDir: "integration/settings", run: "^Test(Whole)?Workflows", args: "-seed=% -seeds=4"},
 			{pkgDir: "integration/sim", run: "^TestWorkflows", args: "-seed=%"},
 		}},
 		{"credentials", []test{{pkgDir: "integration/sim", run: "^TestCredentials", args: "-seed=% -credential-steps=1000"}}},
