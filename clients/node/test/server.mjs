@@ -9,14 +9,6 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { createClient } from 'redis'
 
-async function freeAddress() {
-  const listener = createServer()
-  await once(listener.listen(0, '127.0.0.1'), 'listening')
-  const { port } = listener.address()
-  await once(listener.close(), 'close')
-  return `127.0.0.1:${port}`
-}
-
 /** Starts the program named by the variable MILLRACE on a free port. */
 export async function startServer() {
   const { MILLRACE: program, ...env } = process.env
@@ -25,19 +17,21 @@ export async function startServer() {
   const [cert, key] = [join(dir, 'cert.pem'), join(dir, 'key.pem')]
   const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1'
   execFileSync('openssl', [...request.split(' '), '-out', cert, '-keyout', key], { stdio: 'pipe' })
-  const tlsAddress = await freeAddress()
   const flags = [
     '--dir', join(dir, 'data'), '--addr', '127.0.0.1:0', '--http-addr', '', '--fsync', 'no',
-    '--tls-addr', tlsAddress, '--tls-cert-file', cert, '--tls-key-file', key, '--tls-ca-cert-file', cert,
+    '--tls-addr', '127.0.0.1:0', '--tls-cert-file', cert, '--tls-key-file', key, '--tls-ca-cert-file', cert,
   ]
   const child = spawn(program, ['serve', ...flags], { env, stdio: ['ignore', 'ignore', 'pipe'] })
   process.on('exit', () => child.kill('SIGKILL'))
+  let tlsAddress
   const address = await new Promise((resolve, reject) => {
     let log = ''
     child.on('error', reject).on('close', () => reject(new Error(`the server has exited:\n${log}`)))
     createInterface({ input: child.stderr }).on('line', line => {
       log += `${line}\n`
-      if (line.includes('"msg":"ready"')) {
+      if (line.includes('"msg":"also accepting TLS connections"')) {
+        tlsAddress = JSON.parse(line).addr
+      } else if (line.includes('"msg":"ready"')) {
         resolve(JSON.parse(line).addr)
       }
     })

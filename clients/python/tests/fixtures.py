@@ -5,6 +5,7 @@ import atexit
 import contextlib
 import logging
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -13,16 +14,12 @@ import textwrap
 import threading
 import time
 import unittest
+from pathlib import Path
 from unittest import mock
 
 import redis
 
 import millrace
-
-
-def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
 def wait_for(condition):
@@ -40,25 +37,32 @@ async def until(condition):
 
 
 def start_server():
+    """Returns the ports without and with TLS. The server picks them, or another program could take one first."""
     request = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1"
     subprocess.run([*request.split(), "-out", certificate, "-keyout", key], check=True, capture_output=True)
     tls = ["--tls-cert-file", certificate, "--tls-key-file", key, "--tls-ca-cert-file", certificate]
-    addresses = ["--addr", f"127.0.0.1:{port}", "--http-addr", f"127.0.0.1:{http_port}"]
-    addresses += ["--tls-addr", f"127.0.0.1:{tls_port}"]
+    addresses = ["--addr", "127.0.0.1:0", "--http-addr", "", "--tls-addr", "127.0.0.1:0"]
     command = [os.environ["MILLRACE"], "serve", "--dir", f"{directory.name}/data", *addresses, *tls]
-    server = subprocess.Popen(command, stderr=subprocess.DEVNULL)
+    log = Path(directory.name, "log")
+    with log.open("wb") as output:
+        server = subprocess.Popen(command, stderr=output)
     atexit.register(server.wait)
     atexit.register(server.kill)
-    wait_for(lambda: db.xlen("none") == 0)
+
+    def port_of(message):
+        found = re.search(rf'"msg":"{message}","addr":"[0-9.]+:(\d+)"', log.read_text())
+        return found and int(found[1])
+
+    wait_for(lambda: port_of("ready"))
+    return port_of("ready"), port_of("also accepting TLS connections")
 
 
-port, tls_port, http_port = free_ports(3)
-url = f"redis://127.0.0.1:{port}"
 directory = tempfile.TemporaryDirectory()
 atexit.register(directory.cleanup)
 certificate, key = f"{directory.name}/cert.pem", f"{directory.name}/key.pem"
+port, tls_port = start_server()
+url = f"redis://127.0.0.1:{port}"
 db = redis.Redis.from_url(url)
-start_server()
 
 
 class Proxy:
