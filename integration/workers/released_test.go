@@ -117,6 +117,11 @@ var driverUpgrades = []struct{ file, old, new string }{
 	{"node/test/driver.mjs", `new JobType('any').result(queue, id)`, `import('millrace').then(m => m.typedResult(queue, id))`},
 	{"python/tests/driver.py", `millrace.JobType("any").result(`, `millrace.typed_result(`},
 	{"python/tests/driver.py", `millrace.JobType("any").result_async(`, `millrace.typed_result_async(`},
+	// The error for an unknown job is a subclass with a name of its own.
+	{"node/test/jobs.test.mjs", `{ name: 'JobFailedError', message: /option history/ }`, `{ name: 'JobUnknownError', message: /option history/ }`},
+	// These private names have moved.
+	{"python/tests/test_jobs.py", `millrace._status import WAIT_CONNECTIONS`, `millrace._waits import WAIT_CONNECTIONS`},
+	{"python/tests/test_workflow.py", `"_status.BLOCK_MS"`, `"_waits.BLOCK_MS"`},
 }
 
 // replaceOnce edits a file of the release.
