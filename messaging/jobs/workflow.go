@@ -135,6 +135,9 @@ func (w *Workflow) add(ctx context.Context) error {
 }
 
 func (w *Workflow) check() error {
+	if anyStep := (stepname.Name{Workflow: w.id, Type: "t", Number: "0"}); stepname.WorkflowOf(anyStep.String()) != w.id {
+		return errors.New("its ID ends with /~ and 16 hexadecimal digits, so its steps would belong to another workflow")
+	}
 	for _, s := range w.steps[w.stored:] {
 		if err := s.check(); err != nil {
 			return fmt.Errorf("step %s: %w", s.ID(), err)

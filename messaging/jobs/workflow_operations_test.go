@@ -315,3 +315,9 @@ func TestOnlyAnUnknownJobMayHaveSucceeded(t *testing.T) {
 		t.Errorf("%v is no JobError", err)
 	}
 }
+
+func TestWorkflowIDCannotLookLikeTheAdditionsOfAnother(t *testing.T) {
+	w := jobs.NewQueue(nil, "jobs").Workflow("doc-4/~0123456789abcdef")
+	echo.Step(w, "")
+	wantPermanent(t, w.Add(t.Context()), "would belong to another workflow")
+}

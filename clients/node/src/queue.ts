@@ -15,7 +15,7 @@ import { Telemetry } from './telemetry.js'
 import { now } from './time.js'
 import { type WaitOptions, Waits } from './waits.js'
 import { WorkflowAdder } from './workflow-adder.js'
-import { type Origin, qualifiedId } from './workflow-names.js'
+import { checkWorkflowId, type Origin, qualifiedId } from './workflow-names.js'
 import { WorkflowOperations } from './workflow-operations.js'
 import { type NewStep, Workflow } from './workflow.js'
 
@@ -131,7 +131,7 @@ export class Queue {
    * In a fair queue, a handler's steps inherit the tenant of its job.
    */
   workflow(id: string = randomUUID()): Workflow {
-    return this.#newWorkflow({ workflow: this.#workflowId(checkName('the ID of the workflow', id)) }, currentTenant())
+    return this.#newWorkflow({ workflow: this.#workflowId(checkWorkflowId(id)) }, currentTenant())
   }
 
   /** @internal For `job.workflow`. */

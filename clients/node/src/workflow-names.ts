@@ -1,5 +1,6 @@
 // The IDs of workflows and the names of their steps. Go and Python use the same.
 import { hash } from 'node:crypto'
+import { check, checkName } from './options.js'
 
 /** Where a program's steps belong. */
 export interface Origin {
@@ -25,4 +26,11 @@ export function originOfAdditions(workflow: string, parent: Buffer): Origin {
 export function qualifiedId(stream: string, group: string, id: string): string {
   const escape = (name: string) => name.replaceAll('%', '%25').replaceAll(':', '%3A')
   return `${escape(stream)}:${escape(group)}:${id}`
+}
+
+/** Rejects an ID whose steps would count as the additions of another workflow. */
+export function checkWorkflowId(id: string): string {
+  const subject = 'the ID of the workflow'
+  check(!/.\/~[0-9a-f]{16}$/s.test(checkName(subject, id)), subject, 'a text that does not end with /~ and 16 hexadecimal digits', id)
+  return id
 }

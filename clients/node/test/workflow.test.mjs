@@ -36,6 +36,7 @@ describe('adding a workflow', concurrently, () => {
     assert.throws(() => flow.step(part, 1, { priority: 256 }), /priority must be/)
     assert.throws(() => flow.step(part, 1, { delay: 1 }), /has no option "delay"/)
     assert.throws(() => flow.step('part', 1), /a JobType/)
+    assert.throws(() => queue.workflow('w/~0123456789abcdef'), /does not end with/)
     await flow.add()
     assert.equal(await send('EXISTS', 'invalid'), 0)
     const after = Array.from({ length: 10_001 }, () => flow.step(part, 1))

@@ -37,6 +37,8 @@ class AddTest(WorkflowCase):
         ]:
             with self.assertRaisesRegex(ValueError, message):
                 flow.step(part, 1, **options)
+        with self.assertRaisesRegex(ValueError, "must not end with"):
+            self.queue.workflow("w/~0123456789abcdef")
         await flow.add()
         self.assertEqual(db.exists(self.name), 0)
         after = [flow.step(part, 1) for _ in range(10_001)]

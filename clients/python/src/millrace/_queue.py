@@ -28,7 +28,7 @@ from ._waits import WAIT_CONNECTIONS, Waits, deadline_of
 from ._workflow import AsyncWorkflow, Backend, Workflow
 from ._workflow_adder import WorkflowAdder
 from ._workflow_draft import Draft
-from ._workflow_names import Origin, qualified_id
+from ._workflow_names import Origin, check_workflow_id, qualified_id
 from ._workflow_operations import WorkflowOperations
 
 T = TypeVar("T")
@@ -276,7 +276,7 @@ class AsyncQueue:
 
     def _new_draft(self, id: str | None) -> Draft:
         """The ID of the current job is qualified outside its queue and group, where another job can have it too."""
-        id = os.urandom(16).hex() if id is None else check_name("the ID of the workflow", id)
+        id = os.urandom(16).hex() if id is None else check_workflow_id(id)
         job = current_job()
         if job is None:
             return Draft(Origin(id), None)

@@ -1,7 +1,10 @@
 """The IDs of workflows and the names of their steps. Go and Node.js use the same."""
 
 import hashlib
+import re
 from typing import NamedTuple
+
+from ._checks import check_name
 
 
 class Origin(NamedTuple):
@@ -10,6 +13,14 @@ class Origin(NamedTuple):
     workflow: str
     prefix: str | None = None
     """Begins the name of each step. Default: the ID of the workflow."""
+
+
+def check_workflow_id(id: str) -> str:
+    """Rejects an ID whose steps would count as the additions of another workflow."""
+    id = check_name("the ID of the workflow", id)
+    if re.search(r"(?s)./~[0-9a-f]{16}\Z", id):
+        raise ValueError(f"the ID of the workflow must not end with /~ and 16 hexadecimal digits: {id!r}")
+    return id
 
 
 def step_name(origin: Origin, type: str, number: int) -> str:
