@@ -132,7 +132,7 @@ func (m *Machine) nextExpiry() int64 {
 
 // nextForStreams is like NextMaintenance for the maintenance of streams.
 func (m *Machine) nextForStreams() int64 {
-	if m.upgradesGroups() || m.scarcityIsDue() {
+	if m.upgradesGroups() || m.scarcityIsDue() || m.state.AwaitsEntryAt(m.level) {
 		return atOnce
 	}
 	at, _ := m.state.NextMaintenance()

@@ -121,7 +121,7 @@ func (c *Command) MayReadTopics() bool { return c.isForStreams() || c.Name == "d
 // notOnTopic returns the error for a command that cannot work on a topic.
 func notOnTopic(cmd *Command) error {
 	var advice string
-	switch cmd.Name {
+	switch cmd.FullName() {
 	case "expire", "expireat", "pexpire", "pexpireat", "persist":
 		advice = "limit the age of its entries with XQ.SET MAXAGE"
 	case "rename", "renamenx", "copy", "move":
@@ -130,6 +130,8 @@ func notOnTopic(cmd *Command) error {
 		advice = "use millrace backup or millrace export"
 	case "watch":
 		advice = "use MULTI without WATCH, and XADD with IDMP"
+	case "xq.workflow|info", "xq.workflow|steps", "xq.workflow|list", "xq.workflow|cancel", "xq.workflow|forget":
+		advice = "only a plain stream can have workflows"
 	case "xsetid":
 		advice = "its shards assign the IDs; use a plain stream to set them"
 	default:

@@ -109,8 +109,8 @@ func checkACL(rights *acl.User, user string, c *Command, args [][]byte, keys *Ke
 	}
 	why, index := rights.Check(&call)
 	if why == acl.Allowed && c.implied != nil {
-		if c.container != nil { // its key then has the position of the implied command's
-			args = args[1:]
+		if c.container != nil { // without the container, its key has the position of the implied command's
+			args, keys = args[1:], new(Keys)
 		}
 		return checkACL(rights, user, c.implied, args, keys, level, find)
 	}

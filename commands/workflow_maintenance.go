@@ -17,6 +17,7 @@ func maintainWorkflows(c *Call, key []byte, k *keyspace.Key, s *keyspace.StreamV
 	t.records -= w.Expire(c.Now, t.records)
 
 	// Each kind of work leaves a part of the budget, so that none starves another.
+	t.edges -= adoptWaiting(c, s, max(t.edges/4, 1))
 	t.edges -= w.ContinueReview((t.edges+2)/3, s.Judge)
 	t.edges -= w.Propagate((t.edges+1)/2, h)
 	for first := true; s.CanRelease() && (first || t.entries > 0 && t.bytes > 0 && t.edges > 0); first = false {

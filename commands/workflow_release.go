@@ -33,9 +33,8 @@ const (
 // job must not run after all. cost counts the visited edges. The stream must report CanRelease.
 func releaseNext(c *Call, key []byte, k *keyspace.Key, s *keyspace.StreamValue) (fields [][]byte, cost int) {
 	w := s.WorkflowsForWrite()
-	next := w.NextReady()
-	if n, ok := stepName(c, next.Name, next.Fields); ok && w.Step(next.Name) == nil && !w.IsForgetting(n.Workflow) {
-		trackStep(c, s, next, n.Workflow) // it was added at a lower level
+	if w.NumUntracked() > 0 {
+		trackOlderStep(c, s, w.NextReady())
 	}
 
 	j, after, cost := w.Release(hostOf(c, s))

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"strings"
@@ -17,14 +18,12 @@ import (
 // This file decides which jobs are steps of workflows, and finds them. The graph has the names of steps,
 // so neither the stream's names nor the groups' do.
 
-// stepName reports whether a job that is added with AFTER is a step. Its name must have its type, or all
-// jobs with names such as invoice/2026/12 would form one workflow, which might never end.
+// stepName reports whether a job that is added with AFTER becomes a step.
 func stepName(c *Call, name string, fields [][]byte) (n stepname.Name, ok bool) {
 	if c.Level < feature.WholeWorkflows {
 		return n, false
 	}
-	n, ok = stepname.Parse(name)
-	return n, ok && n.Type == string(groups.TypeOf(fields))
+	return workflow.NameOfStep(name, fields)
 }
 
 // mayBeStep is like stepName for a job that the graph does not track. The history has no type for a job
@@ -58,6 +57,29 @@ func trackStep(c *Call, s *keyspace.StreamValue, j *workflow.Job, id string) {
 	}
 }
 
+// adoptWaiting tracks up to limit waiting steps that were added below feature.WholeWorkflows, with the other
+// steps of their workflows. It returns the number of those waiting steps.
+func adoptWaiting(c *Call, s *keyspace.StreamValue, limit int) (adopted int) {
+	w := s.WorkflowsForWrite()
+	for before := w.NumUntracked(); c.Level >= feature.WholeWorkflows && adopted < min(limit, before); adopted = before - w.NumUntracked() {
+		if !trackOlderStep(c, s, w.NextUntracked()) {
+			break
+		}
+	}
+	return adopted
+}
+
+// trackOlderStep tracks a waiting job if it is a step that was added at a lower level, and reports whether it has.
+func trackOlderStep(c *Call, s *keyspace.StreamValue, j *workflow.Job) bool {
+	w := s.Workflows()
+	n, isStep := stepName(c, j.Name, j.Fields)
+	if !isStep || w.Step(j.Name) != nil || w.IsForgetting(n.Workflow) {
+		return false
+	}
+	trackStep(c, s, j, n.Workflow)
+	return true
+}
+
 // maxAdopted is how many names adoptSteps visits in each index. It is part of the replicated behavior.
 const maxAdopted = 10_000
 
@@ -70,8 +92,7 @@ func adoptWorkflow(c *Call, s *keyspace.StreamValue, id string) {
 
 // adoptSteps tracks the steps of a workflow that were added below feature.WholeWorkflows.
 func adoptSteps(c *Call, s *keyspace.StreamValue, id string) {
-	type candidate struct{ name, group string }
-	var all []candidate
+	var all []workflow.Key
 	prefix := id + "/"
 	collect := func(names iter.Seq[string], group string) {
 		end := len(all) + maxAdopted
@@ -79,7 +100,7 @@ func adoptSteps(c *Call, s *keyspace.StreamValue, id string) {
 			if !strings.HasPrefix(name, prefix) || len(all) == end {
 				return
 			}
-			all = append(all, candidate{name, group})
+			all = append(all, workflow.Key{Name: name, Group: group})
 		}
 	}
 
@@ -100,13 +121,14 @@ func adoptSteps(c *Call, s *keyspace.StreamValue, id string) {
 
 	c.Cost += s.NumGroups() + len(all)
 	for _, j := range all {
-		adoptStep(c, s, id, j.name, j.group)
+		adoptStep(c, s, id, j, streams.ID{})
 	}
 }
 
-// adoptStep tracks a job if its name denotes a workflow, and the stream knows its state in a group. It reads no entry.
-func adoptStep(c *Call, s *keyspace.StreamValue, id, name, group string) {
-	w := s.Workflows()
+// adoptStep tracks a job if its name denotes a workflow, and the stream knows its state in a group. It reads no
+// entry. deadID applies unless the group has recorded a dead letter.
+func adoptStep(c *Call, s *keyspace.StreamValue, id string, job workflow.Key, deadID streams.ID) {
+	w, name := s.Workflows(), job.Name
 	if n, ok := stepname.Parse(name); !ok || n.Workflow != id || w.Step(name) != nil {
 		return
 	}
@@ -117,17 +139,17 @@ func adoptStep(c *Call, s *keyspace.StreamValue, id, name, group string) {
 		return
 	}
 
-	d := workflow.Dependency{Key: workflow.Key{Name: name, Group: group}}
-	g := s.Group([]byte(group))
+	d := workflow.Dependency{Key: job}
+	g := s.Group([]byte(job.Group))
 	if _, cancelled := w.CancelledAt(name, c.Now); cancelled {
 		d.State = workflow.Cancelled
 	} else if w.Dependency(d.Key) == nil && !findOutcome(c, s, g, &d) {
 		return
 	}
 
-	var step workflow.Step
+	step := workflow.Step{DeadID: deadID}
 	if entry, ok := entryOfName(s, g, name); ok && g != nil {
-		step.DeadID = groups.Finished(g, entry, c.Now).DeadID
+		step.DeadID = cmp.Or(groups.Finished(g, entry, c.Now).DeadID, deadID)
 	}
 	s.WorkflowsForWrite().Track(d, step)
 	forgetName(s, name)

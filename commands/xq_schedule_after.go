@@ -29,10 +29,11 @@ var (
 
 // afterOptions holds the arguments from AFTER on.
 type afterOptions struct {
-	group    string
-	names    []string // without duplicates
-	always   bool
-	imported map[string]workflow.Dependency // nil without IMPORTED
+	group       string
+	names       []string // without duplicates
+	always      bool
+	imported    map[string]workflow.Dependency // nil without IMPORTED
+	deadLetters map[string]streams.ID          // of the imported dead steps, in place of their results
 }
 
 // findAfter returns the index of AFTER in the arguments of XQ.SCHEDULE, or 0. Only NX and ONCE can precede it.
@@ -109,7 +110,7 @@ func (a *afterOptions) setNames(names [][]byte) {
 
 func (a *afterOptions) readImported(args [][]byte) (rest [][]byte, err error) {
 	list, rest, err := cutCounted(args, 4)
-	a.imported = map[string]workflow.Dependency{}
+	a.imported, a.deadLetters = map[string]workflow.Dependency{}, map[string]streams.ID{}
 	for item := range slices.Chunk(list, 4) {
 		d := workflow.Dependency{Key: workflow.Key{Name: string(item[0]), Group: a.group}, State: workflow.Done}
 		var validID, validState bool
@@ -123,6 +124,9 @@ func (a *afterOptions) readImported(args [][]byte) (rest [][]byte, err error) {
 			return nil, fmt.Errorf("ERR IMPORTED has an invalid ID, state or result for '%s'", Quoted(item[0]))
 		}
 		a.imported[d.Name] = d
+		if d.State == workflow.Dead {
+			a.deadLetters[d.Name], _ = streams.ParseID(item[3], 0)
+		}
 	}
 	return rest, err
 }
@@ -195,7 +199,7 @@ func scheduleAfter(c *Call, k *keyspace.Key, s *keyspace.StreamValue, o *schedul
 				recordName(c, s, d.Name, d.ID)
 			}
 			if isStep && d.Step == nil { // such as an imported one
-				adoptStep(c, s, name.Workflow, d.Name, d.Group)
+				adoptStep(c, s, name.Workflow, d.Key, o.after.deadLetters[d.Name])
 			}
 		}
 		c.DB.Touch(k)

@@ -7,6 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/workflow"
+	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -131,8 +132,13 @@ func workflowIn(c *Call, s *keyspace.StreamValue) (f *workflow.Flow, err error) 
 	if s != nil {
 		f = s.Workflows().Flow(string(c.Args[3]))
 	}
-	if f == nil {
-		return nil, fmt.Errorf("NOWORKFLOW no workflow '%s' in the stream '%s'", Quoted(c.Args[3]), Quoted(c.Args[2]))
+	if f != nil {
+		return f, nil
 	}
-	return f, nil
+
+	var hint string
+	if id := string(c.Args[3]); s != nil && s.Workflows().Step(id) != nil {
+		hint = ": it is a step of workflow '" + Quoted([]byte(stepname.WorkflowOf(id))) + "'"
+	}
+	return nil, fmt.Errorf("NOWORKFLOW no workflow '%s' in the stream '%s'%s", Quoted(c.Args[3]), Quoted(c.Args[2]), hint)
 }

@@ -114,6 +114,7 @@ func TestAWorkflowIsOneThing(t *testing.T) {
 			XRANGE jobs #c + => "dropped:w/a/0"`},
 		"errors": {flowQueue, addStep("w/a/0"), `XQ.WORKFLOW INFO none w => -NOWORKFLOW no workflow 'w' in the stream 'none'
 			XQ.WORKFLOW CANCEL jobs v => -NOWORKFLOW
+			XQ.WORKFLOW INFO jobs w/a/0 => it is a step of workflow 'w'
 			XQ.WORKFLOW LIST none => ["0", []]
 			XQ.WORKFLOW INFO jobs w BLOCK => only BLOCK milliseconds
 			XQ.WORKFLOW STEPS jobs w CURSOR x => invalid cursor
@@ -160,7 +161,7 @@ func TestAnAcknowledgmentReleasesASmallStep(t *testing.T) {
 	}
 }
 
-func TestAWorkflowOfLevel9IsTrackedFromItsNextChange(t *testing.T) {
+func TestAWorkflowOfLevel9IsTrackedAtLevel10(t *testing.T) {
 	for name, change := range map[string]string{
 		"a release":      "XACK jobs g #b\nPASS 0",
 		"an addition":    addStep(addedBy("w/b/0", "c")),
@@ -173,6 +174,7 @@ func TestAWorkflowOfLevel9IsTrackedFromItsNextChange(t *testing.T) {
 			m.lacks(t, flowIDs.Replace("XQ.JOB jobs g #b"), `"name"`)
 			m.expect(t, flowInfo+"is not available yet\nXQ.WORKFLOW LIST jobs => is not available yet")
 
+			m.expect(t, "PASS 5000")
 			m.setLevel(feature.Newest)
 			m.expect(t, flowIDs.Replace(`XQ.JOB jobs g #b => "name", "w/b/0", "workflow", "w"`+"\n"+change))
 			for _, step := range []string{`"w/a/0", "type", "a", "state", "done"`, `"w/b/0", "type"`, `"w/z/0", "type"`} {
@@ -181,6 +183,15 @@ func TestAWorkflowOfLevel9IsTrackedFromItsNextChange(t *testing.T) {
 			must.OK(t, m.machine.State().Check())
 		})
 	}
+}
+
+func TestAnIdleStreamTracksItsWorkflowsWhenTheLevelRises(t *testing.T) {
+	m := playFlow(t)
+	m.setLevel(feature.WholeWorkflows - 1)
+	m.expect(t, flowQueue+"\n"+flowChain+"\nPASS 5000")
+
+	m.setLevel(feature.Newest)
+	m.expect(t, "PASS 0\n"+flowInfo+`"steps", 3`)
 }
 
 // runSteps acknowledges the next n jobs with a result.

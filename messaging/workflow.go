@@ -8,7 +8,7 @@ import (
 var (
 	// ErrUnknownWorkflow is wrapped by the permanent error of an operation on a workflow that the
 	// queue does not have.
-	ErrUnknownWorkflow = errors.New("the workflow is unknown: it was never added, was forgotten, or was added below feature level 10")
+	ErrUnknownWorkflow = errors.New("the workflow is unknown: it was never added, or was forgotten")
 	// ErrWorkflowCancelled is wrapped by the permanent error for steps that were not added, because
 	// their workflow was cancelled.
 	ErrWorkflowCancelled = errors.New("the workflow was cancelled: to use its ID again, call Forget once it has ended")

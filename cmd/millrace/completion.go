@@ -19,7 +19,7 @@ func (c *clientCommand) completeArgument(cmd *cobra.Command, args []string, pref
 	switch words[min(len(args), len(words)-1)] {
 	case "group":
 		return c.completeGroup(cmd, args, prefix)
-	case "workflow":
+	case "workflow", "[workflow]":
 		return c.offer(prefix, func(ctx context.Context, a *admin.Admin) ([]string, error) { return a.WorkflowIDs(ctx, args[0]) })
 	case "stream":
 		return c.offer(prefix, func(ctx context.Context, a *admin.Admin) ([]string, error) {

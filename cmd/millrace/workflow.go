@@ -120,13 +120,26 @@ func newWorkflowRetry() *cobra.Command {
 }
 
 func newWorkflowCancel() *cobra.Command {
-	c := newClientCommand("cancel stream workflow", "Cancel the unfinished steps of a workflow",
-		"  millrace workflow cancel jobs order-7")
+	c := newClientCommand("cancel stream [workflow]", "Cancel the unfinished steps of a workflow",
+		"  millrace workflow cancel jobs order-7\n  millrace workflow cancel jobs --blocked")
 	c.Long = "Count the unfinished steps of a workflow, ask, and cancel it. Only steps with\n" +
 		"ALWAYS, and the steps that they add, still run. Redrives skip its dead steps.\n" +
 		"The command returns before running steps have stopped: millrace workflow wait\n" +
 		"waits for that. It fails if the workflow has ended without being canceled."
-	return c.asks().changesWorkflow((*admin.Admin).CancelWorkflow)
+	blocked := c.own.Flags.Bool("blocked", false, "cancel all workflows that are blocked now")
+	c.PreRunE = func(_ *cobra.Command, args []string) error {
+		if *blocked == (len(args) == 2) {
+			return usageError{errors.New("pass either the ID of a workflow or --blocked")}
+		}
+		return nil
+	}
+
+	return c.asks().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		if *blocked {
+			return a.CancelBlockedWorkflows(ctx, args[0])
+		}
+		return a.CancelWorkflow(ctx, args[0], args[1])
+	})
 }
 
 func newWorkflowForget() *cobra.Command {

@@ -56,6 +56,20 @@ func TestWorkflowIsCanceledAndForgotten(t *testing.T) {
 	})
 }
 
+func TestBlockedWorkflowsAreCanceledByAUserWithOneKey(t *testing.T) {
+	const running = "XQ.SCHEDULE q p/pay/0 AFTER g 0 * type pay"
+	playJobRows(t, []jobRow{
+		{order + ";" + failPay + ";" + running, 3, "workflow wait q o", "blocked"},
+		{"", 64, "workflow cancel q", "either the ID of a workflow or --blocked"},
+		{"", 64, "workflow cancel q --blocked", "cancels 1 blocked workflow"},
+		{"ACL SETUSER ann on nopass ~q +xq.workflow", 1, "workflow cancel q --blocked --yes --user ann", "xdel"},
+		{"ACL SETUSER ann +xdel", 0, "workflow cancel q --blocked --yes --user ann", "Canceled 1 workflow."},
+		{"", 4, "workflow wait q o", "the workflow is cancelled"},
+		{"", 0, "workflow show q p", "state running"},
+		{"", 64, "workflow forget q o", "lets a redrive run 1 dead step"},
+	})
+}
+
 func TestWaitForAnIncompleteWorkflow(t *testing.T) {
 	playJobRows(t, []jobRow{{order + "; XQ.CANCEL q o/ship/0; XACK q g " + payID, 4, "workflow wait q o", "is incomplete"}})
 }

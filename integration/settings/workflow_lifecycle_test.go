@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // Unlike flows, this model asks the server for no outcome. It predicts the state of each step and each
@@ -33,6 +35,7 @@ func simulateLifecycles(t *testing.T, settings []string, seed uint64) {
 			f.propagate()
 			l.compare(f)
 		}
+		l.compareHealth()
 		if err := l.State().Check(); err != nil {
 			l.fail("%v", err)
 		}
@@ -275,5 +278,13 @@ func (l *lifecycles) compare(f *modelFlow) {
 	isListed := strings.Contains(l.query("XQ.WORKFLOW LIST jobs"), `["id", "`+f.id+`"`)
 	if isListed == f.hasEnded() {
 		l.fail("workflow %s is listed: %v", f.id, isListed)
+	}
+}
+
+func (l *lifecycles) compareHealth() {
+	isBlocked := slices.ContainsFunc(l.all, func(f *modelFlow) bool { return f.state() == "blocked" || f.has("blocked") })
+	warns := slices.ContainsFunc(l.health(), func(w overview.Finding) bool { return strings.HasSuffix(string(w.Kind), "-blocked") })
+	if warns != isBlocked {
+		l.fail("health reports blocked jobs or workflows: %v", warns)
 	}
 }

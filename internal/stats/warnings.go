@@ -47,7 +47,10 @@ type GroupWarning struct {
 	ReleaseAwaitsMemory bool `json:"release_awaits_memory,omitempty"`
 	// HistoryBytes is the size of the group's records and ended workflows, if that is large while memory is nearly full.
 	HistoryBytes int64 `json:"history_bytes,omitempty"`
-	// WorkflowBytes is like HistoryBytes for the stream's waiting jobs and unfinished workflows. It needs no group.
+	// BlockedWorkflows counts the stream's workflows that need an operator, unless Blocked reports their jobs. It needs no group.
+	BlockedWorkflows int `json:"blocked_workflows,omitempty"`
+	// WorkflowBytes is like HistoryBytes for the stream's waiting jobs and unfinished workflows, and is also set
+	// while workflows are blocked. It needs no group.
 	WorkflowBytes int64 `json:"workflow_bytes,omitempty"`
 	// FullBy is REFUSE or REFUSEBYTES, if the stream has reached it. With a group, the cause is that
 	// group's unfinished entries. Without one, no limit deletes the stream's entries.
@@ -79,6 +82,7 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 		to.TrimsKeys = cmp.Or(to.TrimsKeys, from.TrimsKeys)
 		to.AwaitsMemory = to.AwaitsMemory || from.AwaitsMemory
 		to.ReleaseAwaitsMemory = to.ReleaseAwaitsMemory || from.ReleaseAwaitsMemory
+		to.BlockedWorkflows += from.BlockedWorkflows
 		to.HistoryBytes += from.HistoryBytes
 		to.WorkflowBytes += from.WorkflowBytes
 		to.FullBy = cmp.Or(to.FullBy, from.FullBy)

@@ -151,6 +151,16 @@ func (a *Admin) CancelWorkflow(ctx context.Context, stream, id string) (Done, er
 	return done(r.Entries, "Canceled workflow %s.", display.Text(id)), err
 }
 
+// CancelBlockedWorkflows cancels the workflows of a stream that are blocked now, after a confirmation.
+func (a *Admin) CancelBlockedWorkflows(ctx context.Context, stream string) (Done, error) {
+	r, err := a.apply(a.planner(ctx).CancelBlockedWorkflows(stream))
+	count := display.Count(r.Entries, "workflow", "workflows")
+	if err != nil && r.Entries > 0 {
+		return Done{}, fmt.Errorf("stopped after canceling %s: %w", count, err)
+	}
+	return done(r.Entries, "Canceled %s.", count), err
+}
+
 // ForgetWorkflow deletes the records of a workflow that has ended, after a confirmation.
 func (a *Admin) ForgetWorkflow(ctx context.Context, stream, id string) (Done, error) {
 	r, err := a.apply(a.planner(ctx).ForgetWorkflow(stream, id))

@@ -135,6 +135,19 @@ func (d *DB) clearMaintenance() {
 	}
 }
 
+// maintainSoon makes those streams of the maintenance queues due that have work.
+func (st *State) maintainSoon(hasWork func(*StreamValue) bool) {
+	for _, d := range slices.Clone(st.maintained) {
+		for _, item := range trees.Of(d.maintenance).Items() {
+			k, _ := d.Get([]byte(item.name), st.now)
+			if k != nil && k.active() != nil && hasWork(k.active()) {
+				s, _ := d.GetForWrite([]byte(item.name), st.now).StreamForWrite()
+				s.RequestMaintenance(st.now)
+			}
+		}
+	}
+}
+
 // NextMaintenance returns the earliest time (Unix ms) at which Overdue finds a stream, or false if no maintenance is scheduled.
 func (st *State) NextMaintenance() (ms int64, ok bool) {
 	for _, d := range st.maintained {

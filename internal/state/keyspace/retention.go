@@ -158,7 +158,7 @@ func (s *StreamValue) ClearMaintenanceRequest() {
 }
 
 // initialMaintenance returns when a restored stream first needs maintenance: 1 (immediately) if retention may have work in it, or it
-// has an index, names of jobs, ended workflows, or a group with delivery rules, records, an idle limit or recently missed entries,
+// has an index, names of jobs, ended or untracked workflows, or a group with delivery rules, records, an idle limit or recently missed entries,
 // and otherwise 0 (never).
 func (s *StreamValue) initialMaintenance() int64 {
 	r := s.retention
@@ -166,7 +166,7 @@ func (s *StreamValue) initialMaintenance() int64 {
 	expires := func(g *heldGroup) bool {
 		return g.group.Policy().LongestAway() > 0 || g.group.History().Bytes > 0 || g.group.Tally().Missed.Recent > 0
 	}
-	hasJobs := s.names.Len() > 0 || s.workflows.HasEnded()
+	hasJobs := s.names.Len() > 0 || s.workflows.HasEnded() || s.workflows.NumUntracked() > 0
 	if mayTrim || !s.trimmedBelow.IsZero() || s.index != nil || hasJobs || s.HasRules() || slices.ContainsFunc(s.groups, expires) {
 		return 1
 	}

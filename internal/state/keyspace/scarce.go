@@ -25,24 +25,12 @@ func (st *State) SetMaxBacklog(entries int) {
 	st.maxBacklog = entries
 	st.changed = true
 	if st.level >= feature.TextsFirst {
-		st.maintainForMemory()
+		st.maintainSoon((*StreamValue).dependsOnMemory)
 	}
 }
 
-// maintainForMemory schedules the work that depends on MaxBacklog. Streams with such work have records
-// that expire, or wait for memory, so all are in the maintenance queues.
-func (st *State) maintainForMemory() {
-	for _, d := range slices.Clone(st.maintained) {
-		for _, item := range trees.Of(d.maintenance).Items() {
-			k, _ := d.Get([]byte(item.name), st.now)
-			if k != nil && k.active() != nil && k.active().dependsOnMemory() {
-				s, _ := d.GetForWrite([]byte(item.name), st.now).StreamForWrite()
-				s.RequestMaintenance(st.now)
-			}
-		}
-	}
-}
-
+// dependsOnMemory reports whether a stream has work that depends on MaxBacklog. It then has records
+// that expire, or waits for memory, so it is in the maintenance queue.
 func (s *StreamValue) dependsOnMemory() bool {
 	limits := s.RecordLimits()
 	exceeds := func(g *heldGroup) bool { return g.group.NextRecordExpiry(limits) == 1 }

@@ -1,6 +1,7 @@
 package keyspace
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -79,7 +80,18 @@ func (st *State) DB(i int) *DB {
 }
 
 // SetEntry sets the feature level and the time of the following commands, the latter in Unix ms.
-func (st *State) SetEntry(level uint32, now int64) { st.level, st.now = level, now }
+func (st *State) SetEntry(level uint32, now int64) {
+	beginsTracking := st.level < feature.WholeWorkflows && level >= feature.WholeWorkflows
+	st.level, st.now = level, now
+	if beginsTracking {
+		st.maintainSoon(func(s *StreamValue) bool { return s.workflows.NumUntracked() > 0 })
+	}
+}
+
+// AwaitsEntryAt reports whether SetEntry may find work, because the level has risen since the last command.
+func (st *State) AwaitsEntryAt(level uint32) bool {
+	return st.level != 0 && st.level < feature.WholeWorkflows && level >= feature.WholeWorkflows && len(st.maintained) > 0
+}
 
 // Begin starts the command with the given ordinal in the log entry with the given index. Keys, streams and groups that were previously
 // returned for writing must no longer be modified.

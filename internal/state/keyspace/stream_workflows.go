@@ -124,13 +124,17 @@ func (s *StreamValue) nextForWorkflows() (at int64) {
 	if w == nil {
 		return 0
 	}
-	if s.CanRelease() || w.HasQueued() || w.HasReview() || w.HasForgetting() {
+	adopts := w.NumUntracked() > 0 && s.db.state.level >= feature.WholeWorkflows
+	if s.CanRelease() || w.HasQueued() || w.HasReview() || w.HasForgetting() || adopts {
 		return 1
 	}
 
 	at = math.MaxInt64
+	if w.NumUntracked() > 0 { // it stays in the maintenance queue, where SetEntry finds it
+		at = math.MaxInt64 / 2
+	}
 	if expiry := w.NextExpiry(); expiry != 0 {
-		at = (expiry + maintenanceGranularity - 1) / maintenanceGranularity * maintenanceGranularity
+		at = min(at, (expiry+maintenanceGranularity-1)/maintenanceGranularity*maintenanceGranularity)
 	}
 	if w.HasSweep() {
 		at = min(at, max(s.sweepAt, 1))

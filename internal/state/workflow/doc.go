@@ -1,5 +1,5 @@
 // Package workflow stores the jobs of a stream that wait for other jobs, the outcomes of those, and the workflows
-// that they form. It knows neither entries nor groups: its callers report what happens to a dependency.
+// that they form. It reads neither entries nor groups: its callers report what happens to a dependency.
 //
 // A Job has one edge to each Dependency. Jobs share a Dependency, which is identified by a name and a consumer
 // group, and exists while any job waits for it. A change of a Dependency only queues it. Propagate then visits

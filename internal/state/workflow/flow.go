@@ -153,6 +153,14 @@ func (f *Flow) phased() phased {
 // HasFlows reports whether the graph has a workflow.
 func (w *Graph) HasFlows() bool { return w != nil && trees.OfMap(&w.flows).Len() > 0 }
 
+// BlockedFlows returns the number of workflows that cannot continue without an operator.
+func (w *Graph) BlockedFlows() int {
+	if w == nil {
+		return 0
+	}
+	return w.blockedFlows
+}
+
 func (w *Graph) flow(id string) (f *Flow) {
 	if w != nil {
 		f, _ = trees.OfMap(&w.flows).Get(id)
@@ -274,6 +282,7 @@ func (w *Graph) replaceFlow(old, f *Flow) {
 // countFlow adds a workflow to the totals, or with n = -1 removes it.
 func (w *Graph) countFlow(f *Flow, n int64) {
 	w.bytes += n * flowOverhead
+	w.blockedFlows += int(n) * one(f.phased().phase == phaseBlocked)
 	if f.forgetting || !f.Ended() || f.Len() == 0 {
 		return
 	}

@@ -42,7 +42,9 @@ type Graph struct {
 	steps        *trees.Tree[member]
 	spared       *trees.Tree[member]      // with the hashes of the spared steps as names
 	finalSteps   *trees.Tree[*Dependency] // the steps with an entry that byID lacks, in the same order
-	changedFlows []string                 // see TakeChangedFlows
+	untracked    trees.Map[struct{}]      // see NumUntracked
+	blockedFlows int
+	changedFlows []string // see TakeChangedFlows
 
 	groups   trees.Map[GroupStats]
 	ended    trees.Map[EndedStats] // by group
@@ -98,7 +100,7 @@ func (w *Graph) Clone() *Graph {
 	c.edges, c.blockers, c.queued = trees.Copy(w.edges), trees.Copy(w.blockers), trees.Copy(w.queued)
 	c.flows, c.sweeps, c.ended = *trees.CopyMap(&w.flows), *trees.CopyMap(&w.sweeps), *trees.CopyMap(&w.ended)
 	c.phases, c.finalSteps = trees.Copy(w.phases), trees.Copy(w.finalSteps)
-	c.steps, c.spared = trees.Copy(w.steps), trees.Copy(w.spared)
+	c.steps, c.spared, c.untracked = trees.Copy(w.steps), trees.Copy(w.spared), *trees.CopyMap(&w.untracked)
 	c.records, c.changedFlows = w.records.clone(), slices.Clone(w.changedFlows)
 	return &c
 }

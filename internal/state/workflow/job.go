@@ -150,6 +150,9 @@ func (w *Graph) Add(j Job, after []Dependency, h Host) {
 
 func (w *Graph) insert(j *Job) {
 	trees.OfMap(&w.jobs).Set(j.Name, j)
+	if _, isStep := NameOfStep(j.Name, j.Fields); isStep && w.Step(j.Name) == nil {
+		trees.OfMap(&w.untracked).Set(j.Name, struct{}{})
+	}
 	w.bytes += j.size()
 	w.count(j.Group, 1, one(j.Blocked()))
 	if j.isReady() {
@@ -194,6 +197,7 @@ func (w *Graph) remove(j *Job, h Host) (after []*Dependency) {
 		w.replaceDependency(d, rest.trimmed())
 	}
 	trees.OfMap(&w.jobs).Delete(j.Name)
+	trees.OfMap(&w.untracked).Delete(j.Name)
 	trees.OfIntMap(&w.ready).Delete(j.order)
 	w.bytes -= j.size()
 	w.count(j.Group, -1, -one(j.Blocked()))

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"strings"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/internal/stepname"
 	"github.com/millrace-io/millrace/streams"
@@ -45,6 +46,27 @@ func (m member) less(other member) bool {
 		return order < 0
 	}
 	return m.name < other.name
+}
+
+// NameOfStep reports whether a waiting job is a step. Its name must have its type, or all jobs with names
+// such as invoice/2026/12 would form one workflow, which might never end.
+func NameOfStep(name string, fields [][]byte) (n stepname.Name, ok bool) {
+	n, ok = stepname.Parse(name)
+	return n, ok && n.Type == string(groups.TypeOf(fields))
+}
+
+// NumUntracked returns the number of waiting steps that Track has yet to get. Release 0.9.0 has added them.
+func (w *Graph) NumUntracked() int {
+	if w == nil {
+		return 0
+	}
+	return trees.OfMap(&w.untracked).Len()
+}
+
+// NextUntracked returns one of those jobs. There must be one.
+func (w *Graph) NextUntracked() *Job {
+	name, _, _ := trees.OfMap(&w.untracked).Min()
+	return w.Job(name)
 }
 
 // Died reports whether the step is dead, or was so when it was cancelled.
@@ -137,6 +159,7 @@ func (w *Graph) TrackJob(j *Job) {
 func (w *Graph) indexStep(d *Dependency) {
 	id := stepname.WorkflowOf(d.Name)
 	trees.Of(w.steps).Set(member{id, d.Name})
+	trees.OfMap(&w.untracked).Delete(d.Name)
 	if d.Step.spared {
 		trees.Of(w.spared).Set(member{id, stepname.Hash(d.Name)})
 	}

@@ -45,6 +45,9 @@ func (l *lines) dependency(d *workflow.Dependency) {
 	if d.Result != "" {
 		result = member{"result", d.Result}
 	}
+	if d.State == workflow.Dead && d.Step != nil && !d.Step.DeadID.IsZero() {
+		result = member{"result", d.Step.DeadID.String()}
+	}
 	l.write("dependency", member{"group", d.Group}, member{"name", d.Name}, id, member{"state", state}, result)
 }
 

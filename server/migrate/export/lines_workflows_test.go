@@ -73,3 +73,18 @@ func TestLinesWithABrokenWorkflowAreRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestLinesKeepTheDeadLetterOfAStep(t *testing.T) {
+	from, to := newNode(t), newNode(t)
+	from.run(`XGROUP CREATE jobs g 0 MKSTREAM; XSETID jobs 4000000000000-0; XADD {jobs}.dead 5000000000000-0 f v;
+		XQ.SET jobs GROUP g ACKWAIT 60000 HISTORY 60000 DEADLETTER 1 {jobs}.dead;
+		XQ.SCHEDULE jobs w/a/0 AFTER g 0 * type a; XQ.SCHEDULE jobs w/b/0 AFTER g 1 w/a/0 * type b`)
+	from.maintain()
+	from.run("XREADGROUP GROUP g c STREAMS jobs >; XQ.NACK jobs g c FATAL IDS 1 4000000000000-1")
+
+	file, _ := from.lines()
+	must.OK(t, to.load(file))
+	if got := to.run("XQ.WORKFLOW STEPS jobs w FAILED"); !strings.Contains(got, "dead-id $15 5000000000000-1") {
+		t.Errorf("the failed steps are %s", got)
+	}
+}

@@ -97,7 +97,7 @@ var checks = []check{
 	{"workflows-large", warning, eachStreamWarning(func(r *Report, w *stats.GroupWarning) Finding {
 		return when(r.isLargePart(w.WorkflowBytes),
 			"uses "+display.Bytes(w.WorkflowBytes)+" for unfinished workflows and the results that their steps wait for, and memory is nearly full",
-			"Let the workflows finish, cancel those that millrace workflow list shows as blocked, or raise maxmemory. Trimming the stream does not free them.")
+			"Let the workflows finish, cancel the blocked ones with millrace workflow cancel --blocked, or raise maxmemory. Trimming the stream does not free them.")
 	})},
 	{"memory-low", warning, eachNode(func(r *Report, n *Node) Finding {
 		return when(n.MemoryLow && n.Writes.State != WritesNoMemory,
@@ -141,6 +141,10 @@ var checks = []check{
 		return when(w.Blocked > 0, DescribeBlocked(w.Blocked),
 			"List them in the console, or with "+scheduledJobsCommand(w)+". Retry or redrive a dependency that is parked or dead. "+
 				"Otherwise cancel the blocked job, or retry it by its name, which runs it without that result and cannot be undone.")
+	})},
+	{"workflows-blocked", warning, eachStreamWarning(func(_ *Report, w *stats.GroupWarning) Finding {
+		return when(w.BlockedWorkflows > 0, "has "+display.Count(w.BlockedWorkflows, "workflow", "workflows")+" with a dead or parked step",
+			"Such a workflow stays in memory until you retry or cancel it. List them in the console, or with millrace workflow list --blocked.")
 	})},
 	{"awaited-group-missing", warning, eachGroupWarning(func(w *stats.GroupWarning) Finding {
 		return when(w.Awaiting > 0, "does not exist, but is named after AFTER by "+display.Count(w.Awaiting, "scheduled job", "scheduled jobs"),

@@ -231,15 +231,18 @@ func TestFindings(t *testing.T) {
 		{"compaction-unordered", "s / g is a work queue on a compacted stream, but is not ordered by sku", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", ReordersKey: "sku"}}
 		}, none},
+		{"workflows-blocked", "s has 2 workflows with a dead or parked step", func(r shop) {
+			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", BlockedWorkflows: 2}}
+		}, none},
 		{"release-waits", "s releases the steps of its workflows only as fast as workers take them", func(r shop) {
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", ReleaseAwaitsMemory: true}}
 		}, none},
 		{"history-large", "s / g has a history of", func(r shop) {
-			r.Nodes[0].MaxMemory = 1 << 30
+			r.Nodes[0].MaxMemory, r.Nodes[0].MemoryLow = 1<<30, true
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", Group: "g", HistoryBytes: 64 << 20}, {Stream: "t", Group: "g", HistoryBytes: 2 << 20}}
 		}, none},
 		{"workflows-large", "s uses", func(r shop) {
-			r.Nodes[0].MaxMemory = 1 << 30
+			r.Nodes[0].MaxMemory, r.Nodes[0].MemoryLow = 1<<30, true
 			r.GroupWarnings = []stats.GroupWarning{{Stream: "s", WorkflowBytes: 126 << 20}}
 		}, none},
 		{"indexing-waits", "s waits for memory to finish indexing for COMPACTBY", func(r shop) {

@@ -102,8 +102,9 @@ func (r *Report) checkWaitingIndexes() {
 // largePart is the fraction of maxmemory from which a history or a stream's workflows get a warning.
 const largePart = 20
 
+// isLargePart reports whether a node that is low on memory uses such a part for something.
 func (r *Report) isLargePart(bytes int64) bool {
-	return slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.MaxMemory > 0 && bytes >= n.MaxMemory/largePart })
+	return slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.MemoryLow && bytes > n.MaxMemory/largePart })
 }
 
 // memoryRemedy does not advise trimming if an index has used the memory, because that would delete keys

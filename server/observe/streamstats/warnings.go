@@ -62,12 +62,11 @@ func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.Group
 		report("", stats.GroupWarning{ZeroLimits: strings.Join(commands.ZeroLimits(s.Retention()), " ")})
 	}
 	report("", stats.GroupWarning{
-		RetentionBlockedBy:  retentionBlockedBy(s),
-		StalledAgeLimits:    strings.Join(stalledAgeLimits(s), " "),
-		AwaitsMemory:        commands.IndexAwaitsMemory(s, maxBacklog),
-		ReleaseAwaitsMemory: s.ReleaseAwaitsMemory(maxBacklog, z.view.Level()),
-		WorkflowBytes:       ifNoteworthy(s.Workflows().WaitingBytes(), maxBacklog),
+		RetentionBlockedBy: retentionBlockedBy(s),
+		StalledAgeLimits:   strings.Join(stalledAgeLimits(s), " "),
+		AwaitsMemory:       commands.IndexAwaitsMemory(s, maxBacklog),
 	})
+	report("", workflowWarning(s, maxBacklog, z.view.Level()))
 	if option, group := fullBy(s); option != "" {
 		report(group, stats.GroupWarning{FullBy: option})
 	}
@@ -79,7 +78,7 @@ func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.Group
 			ReordersKey:  reorderedKey(s, g.Policy()),
 			UnservedType: unservedType(g, now, unservedWarning),
 			AwaitsMemory: g.Rules().AwaitsMemory(s.Stream, maxBacklog),
-			HistoryBytes: ifNoteworthy(g.History().Bytes+s.Workflows().Ended(name).Bytes, maxBacklog),
+			HistoryBytes: ifNoteworthy(g.History().Bytes+s.Workflows().Ended(name).Bytes, maxBacklog > 0),
 		}
 		if recent := g.Tally().Missed.Recent; recent > 0 && missing < maxMissingGroups {
 			w.Missed = recent
@@ -114,12 +113,27 @@ func (z *summarizer) eachWarning(k *keyspace.Key, now int64, fn func(stats.Group
 // minNoteworthyBytes is the memory from which a history or a stream's workflows may be the reason for its scarcity.
 const minNoteworthyBytes = 1 << 20
 
-// ifNoteworthy returns 0 unless memory is scarce, and bytes is large.
-func ifNoteworthy(bytes int64, maxBacklog int) int64 {
-	if maxBacklog == 0 || bytes < minNoteworthyBytes {
+// ifNoteworthy returns bytes if that is large and may matter, and otherwise 0.
+func ifNoteworthy(bytes int64, mayMatter bool) int64 {
+	if !mayMatter || bytes < minNoteworthyBytes {
 		return 0
 	}
 	return bytes
+}
+
+func workflowWarning(s *keyspace.StreamValue, maxBacklog int, level uint32) stats.GroupWarning {
+	flows := s.Workflows()
+	w := stats.GroupWarning{
+		ReleaseAwaitsMemory: s.ReleaseAwaitsMemory(maxBacklog, level),
+		BlockedWorkflows:    flows.BlockedFlows(),
+		WorkflowBytes:       ifNoteworthy(flows.WaitingBytes(), maxBacklog > 0 || flows.BlockedFlows() > 0),
+	}
+	for _, waiting := range flows.Groups() {
+		if waiting.Blocked > 0 {
+			w.BlockedWorkflows = 0
+		}
+	}
+	return w
 }
 
 // How long the runnable jobs of a type must have had no delivery, in ms.
