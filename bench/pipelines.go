@@ -69,7 +69,7 @@ func (s pipelineSetup) cases() (all []*testCase) {
 		c.mode = always
 		c.metrics = s.metrics(u)
 		c.measure = func(j *job) ([]float64, error) { return s.measure(j, u) }
-		if c.nodes > 0 {
+		if writes := strings.Contains(u.commands, "XADD") || strings.Contains(u.commands, "XACK"); writes && c.nodes > 0 {
 			c.measure = syncedByMajority(c.measure)
 		}
 		all = append(all, &c)
