@@ -60,7 +60,6 @@ func (q *jobQueue) list(state string) (all []map[string]any) {
 		page := listOf(q.query(fmt.Sprintf("XQ.JOBS jobs g %s COUNT 3 CURSOR %v", state, cursor)))
 		for _, row := range listOf(page[1]) {
 			j := fieldsOf(row)
-			delete(j, "name")
 			delete(j, "cursor")
 			all = append(all, j)
 		}

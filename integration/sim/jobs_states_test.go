@@ -160,6 +160,11 @@ func (q *jobQueue) wrongOfFinished(j *job, got map[string]any) string {
 		"state": o.state, "result": o.result, "dead-id": o.deadID, "redriven-as": o.redrivenAs,
 		"attempts": got["attempts"], "consumer": got["consumer"], "finished": got["finished"],
 	}
+	if mayBeDropped && got["result-dropped"] != nil {
+		want["result"] = nil
+	}
+	isErrorDropped := mayBeDropped && strings.HasPrefix(fmt.Sprint(got["error"]), "dropped")
+
 	attempts, _ := got["attempts"].(int64)
 	finished, _ := got["finished"].(int64)
 	switch {
@@ -171,7 +176,7 @@ func (q *jobQueue) wrongOfFinished(j *job, got map[string]any) string {
 		return "consumer"
 	case o.at.Sub(time.UnixMilli(finished)).Abs() > replySlack:
 		return "finished"
-	case o.state == "dead" && !q.explains(o.jobReports, got):
+	case o.state == "dead" && !isErrorDropped && !q.explains(o.jobReports, got):
 		return "error"
 	case o.state == "dead":
 		want["error"] = got["error"]
