@@ -17,7 +17,8 @@ import (
 
 var split = jobs.Type[string, string]{Name: "split", Retry: messaging.Retry{Min: 1, Max: 1}}
 
-// splits adds each word on its own, and then a step that joins them. Its first attempt fails after that.
+// splits adds a step for each word, one Add at a time, and then a step that joins them.
+// The first attempt returns an error after all steps are added.
 func splits(ctx context.Context, text string) (string, error) {
 	var words []*jobs.Step
 	for word := range strings.FieldsSeq(text) {
